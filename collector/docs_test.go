@@ -27,7 +27,7 @@ If the exporter cannot read a value, the series is absent. Some values are read 
 In your own Prometheus, a metric [gets a prefix](../guides/use-bundle.md#prometheus) if another exporter there has the same name.
 A bundle of version 0.9.0 [can rename more](bundle.md#choose-the-names-of-jobs-and-metrics).
 
-The exporter also has `+"`quorate_build_info`"+` and the usual `+"`go_*` and `process_*`"+` metrics.
+The exporter also has `+"`quorate_build_info`, `quorate_exporter_id`"+` and the usual `+"`go_*` and `process_*`"+` metrics.
 
 This page is generated from the code by `+"`make docs`"+`. Do not edit it.
 `)

@@ -24,7 +24,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers.")
 	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
 	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").String()
-	prometheus := c.Flag("prometheus", "Read this Prometheus instead of the pagers. With the core rules, only the alerts are listed.").Envar(prometheusVariable).PlaceHolder("URL").String()
+	prometheus := c.Flag("prometheus", "Read this Prometheus instead of the pagers. With the core rules, only outages of nodes and guests, and alerts are listed.").Envar(prometheusVariable).PlaceHolder("URL").String()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		to := time.Now()

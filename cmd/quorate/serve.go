@@ -51,7 +51,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	durationVar(c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s"), &p.DefaultTimeout)
 	c.Flag("web.max-requests", "Limit the number of different requests that are answered at the same time. Other requests wait; equal requests share one answer.").Default("8").IntVar(&p.Requests)
 	ofPager := "http://127.0.0.1:" + strconv.Itoa(pager.PrometheusPort)
-	c.Flag("web.prometheus-url", "Read the alerts and events of the status page from this Prometheus, which needs the alert rules of Quorate.").
+	c.Flag("web.prometheus-url", "Read the charts, alerts and history of the status page from this Prometheus. It must scrape this exporter, and have the core or the full set of rules.").
 		Default(ofPager).StringVar(&p.Prometheus)
 
 	addSourceFlags(c, &p.Sources)

@@ -16,23 +16,29 @@ import (
 // pager returns the Prometheus and the Alertmanager that the status page reads.
 func (p *Program) pager() client.Pager {
 	programs := client.Direct(p.Prometheus, p.Alertmanager)
-	// The default address is that of the pager. A Prometheus at any other address is the user's own, so its jobs and metrics can have other
-	// names.
-	if p.Prometheus == client.Here().Prometheus {
-		return programs
+	if p.hasOwnPrometheus() { // its jobs and metrics can have other names
+		return programs.WithBundleNames()
 	}
-	return programs.WithBundleNames()
+	return programs
 }
 
+// hasOwnPrometheus reports whether the status page reads the user's own Prometheus. The default address is that of the pager.
+func (p *Program) hasOwnPrometheus() bool { return p.Prometheus != client.Here().Prometheus }
+
 // alertFinder returns the client with which the status page reads the alerts. If this node has no pager, that client asks the exporters of
-// the other nodes.
+// the other nodes. It is nil with only a token and the user's own Prometheus: that has the core, whose alerts the verdict does not need.
 func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
+	if p.hasOwnPrometheus() && p.Sources.IsRemote() {
+		return nil
+	}
+
 	f := &client.Finder{
 		Local:    p.pager(),
 		Expected: func() bool { return p.PagerUnit == "" || Exists(p.PagerUnit) },
 		Members:  func(ctx context.Context) (pve.Members, error) { return call[pve.Members](ctx, root, readMembers) },
 	}
-	if others, known := p.peers(root); known {
+	// The other nodes would ask the same own Prometheus, and double the wait for it.
+	if others, known := p.peers(root); known && !p.hasOwnPrometheus() {
 		f.Get = others.get
 	}
 	return f

@@ -18,13 +18,16 @@ const peerAnswerTimeout = 1500 * time.Millisecond
 
 // historyWait is how long the status page waits for the events and charts. If the pager is slower, the page is sent without its answer, and
 // a later request gets it.
-const historyWait = 2 * time.Second
+const historyWait = 500 * time.Millisecond
 
 var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")
 
 // recentHistory returns the reader of the events and charts for the status page.
-func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
-	recent := &history.Recent{Pager: p.pager(), MaxWait: historyWait}
+func (p *Program) recentHistory(root *privsep.Client, exporterID uint32) *history.Recent {
+	recent := &history.Recent{Pager: p.pager(), HasOnlyToken: p.Sources.IsRemote(), MaxWait: historyWait}
+	if p.hasOwnPrometheus() {
+		recent.ExporterID = exporterID
+	}
 	recent.ClusterName = func(ctx context.Context) string {
 		ctx, cancel := context.WithTimeout(ctx, peerAnswerTimeout)
 		defer cancel()

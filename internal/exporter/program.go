@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/signal"
@@ -22,6 +24,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 // HalfFlag is the hidden flag that says which of the two processes this one is.
@@ -213,13 +216,14 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		pagerPrometheus = p.Prometheus
 	}
 
+	id := rand.Uint32N(math.MaxUint32) + 1
 	srv, err := server.New(server.Config{
 		Prometheus:     pagerPrometheus,
 		HasLogin:       p.hasLogin,
 		Scraper:        exporter,
-		Self:           selfMetrics(),
+		Self:           selfMetrics(id),
 		PVE:            page,
-		History:        p.recentHistory(root),
+		History:        p.recentHistory(root, id),
 		Alerts:         p.alertFinder(root),
 		API:            api,
 		Operations:     operationsFrom(root),
@@ -273,9 +277,15 @@ func (p *Program) specs(src *Sources, log *slog.Logger) []collector.Spec {
 	return specs
 }
 
-func selfMetrics() prometheus.Gatherer {
+// selfMetrics returns the metrics of this process. id is its value of client.ExporterIDMetric.
+func selfMetrics(id uint32) prometheus.Gatherer {
+	const help = "A random number for each start of the exporter. The status page finds its own cluster in Prometheus by it."
+	identity := prometheus.NewGauge(prometheus.GaugeOpts{Name: client.ExporterIDMetric, Help: help})
+	identity.Set(float64(id))
+
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(
+		identity,
 		versioncollector.NewCollector("quorate"),
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),

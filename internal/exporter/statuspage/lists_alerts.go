@@ -2,15 +2,18 @@ package statuspage
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/pager/history"
 )
 
-// alertTable lists all alerts of the pager, newest first, including those that the verdict does not show as a problem.
-func alertTable(s cluster.State) table {
+// alertTable lists all alerts of the pager or else those of the core, newest first, including those that the verdict does not show as a
+// problem. core may be nil.
+func alertTable(s cluster.State, core *history.CoreAlerts) table {
 	t := table{
 		Title:   "Alerts",
 		Columns: []string{"Alert", "Severity", "State", "Subject", "Seen since", "For", "Summary"},
@@ -22,7 +25,10 @@ func alertTable(s cluster.State) table {
 		t.Note = "Unknown: " + err.Error()
 		t.Unknown = true
 		return t
-	case s.Pager == nil && s.Remote: // the user's Prometheus has the alerts, so the page has no such tab
+	case s.Pager == nil && core != nil:
+		t.addCoreAlerts(*core, s.At)
+		return t
+	case s.Pager == nil && s.Remote: // without a Prometheus, the page has no such tab
 		return t
 	case s.Pager == nil:
 		t.Note = "Alerts need a Prometheus. Run `quorate setup --prometheus URL` to use your own, or `quorate pager install`."
@@ -36,12 +42,32 @@ func alertTable(s cluster.State) table {
 		t.Note = "To stop the messages of an alert for some time, use `quorate silence`."
 	}
 
+	t.addAlerts(s.Pager.Alerts, s.At)
+	return t
+}
+
+func (t *table) addCoreAlerts(core history.CoreAlerts, now time.Time) {
+	switch {
+	case errors.Is(core.Err, history.ErrLoading):
+		t.Note = "The alerts are loading."
+	case core.Err != nil:
+		t.Note = "Unknown: " + core.Err.Error()
+		t.Unknown = true
+	case len(core.All) == 0:
+		t.Note = "No alert fires."
+	default:
+		t.Note = "Only Alertmanager shows whether an alert is silenced or inhibited."
+	}
+	t.addAlerts(core.All, now)
+}
+
+func (t *table) addAlerts(alerts []cluster.Alert, now time.Time) {
 	newestFirst := func(a, b cluster.Alert) int { return b.Since.Compare(a.Since) }
-	for _, a := range slices.SortedStableFunc(slices.Values(s.Pager.Alerts), newestFirst) {
+	for _, a := range slices.SortedStableFunc(slices.Values(alerts), newestFirst) {
 		var since, duration cell
 		if !a.Since.IsZero() {
-			since = number(a.Since.In(s.At.Location()).Format(time.DateTime), float64(a.Since.Unix()))
-			duration = durationCell(s.At.Sub(a.Since).Seconds())
+			since = number(a.Since.In(now.Location()).Format(time.DateTime), float64(a.Since.Unix()))
+			duration = durationCell(now.Sub(a.Since).Seconds())
 		}
 		t.Rows = append(t.Rows, []cell{
 			{Text: string(a.Code), Link: a.Code.Runbook()},
@@ -53,7 +79,6 @@ func alertTable(s cluster.State) table {
 			plain(a.Summary),
 		})
 	}
-	return t
 }
 
 func alertState(a cluster.Alert) string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager/history"
@@ -14,6 +15,34 @@ import (
 
 // shownEvents is the number of history rows that are visible until the user asks for more.
 const shownEvents = 15
+
+// addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
+func (v *view) addHistory(day history.Day, err error) {
+	if v.Remote && errors.Is(err, history.ErrNoPrometheus) { // the user has named none
+		return
+	}
+
+	v.Charts = day.Charts
+	events := historyTable(day.Events, err, v.At)
+	if err == nil && day.OnlyCore {
+		events.Note += " " + history.CoreNote
+	}
+	if err == nil && day.Note != "" {
+		events.Note += " " + day.Note
+	}
+	v.Lists = append(v.Lists, events)
+}
+
+// addEventsCard adds the card of the events to the page of a remote exporter. It replaces that of the boots.
+func (v *view) addEventsCard(f collector.Facts, s cluster.State, day history.Day, err error) {
+	if day.CoreAlerts == nil {
+		return
+	}
+
+	boots := bootsCard(s)
+	v.Cards = slices.DeleteFunc(v.Cards, func(c card) bool { return c.Title == boots.Title })
+	v.Cards = append(v.Cards, eventsCard(f, s, day, err))
+}
 
 // historyTable has one row for each event together with its effects, newest first. events and err come from history.Recent, which returns
 // the oldest event first.

@@ -2,7 +2,6 @@ package statuspage
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -131,13 +130,14 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 		osdTable(f, s),
 		unlessUnread(s, saved.table()),
 		hardwareTable(f, s),
-		alertTable(s),
+		alertTable(s, day.CoreAlerts),
 	)
 	v.addHistory(day, dayErr)
 
 	space := spaceCard(s, latest, nearlyFullContainers(s, guests, load))
 	if s.Remote {
 		v.Cards = remoteCards(s, saved, space)
+		v.addEventsCard(f, s, day, dayErr)
 		return v
 	}
 
@@ -219,20 +219,6 @@ func (v view) Details() (all []verdict.Tile) {
 		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), worstFirst(a.Lines[0], b.Lines[0]))
 	})
 	return all
-}
-
-// addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
-func (v *view) addHistory(day history.Day, err error) {
-	if v.Remote && errors.Is(err, history.ErrNoPrometheus) {
-		return
-	}
-
-	v.Charts = day.Charts
-	events := historyTable(day.Events, err, v.At)
-	if err == nil && day.Note != "" {
-		events.Note += " " + day.Note
-	}
-	v.Lists = append(v.Lists, events)
 }
 
 // unreadTile lists the sources and collectors that currently fail. If such a failure affects the cluster's health, the verdict reports it

@@ -26,7 +26,8 @@ type Pager struct {
 	Client                          *http.Client
 	Timeout                         time.Duration // the limit for one request; 0 means 5 seconds
 
-	names *cachedNames // set by WithBundleNames; if nil, queries are sent unchanged
+	names   *cachedNames // set by WithBundleNames; if nil, queries keep their names
+	cluster *string      // set by WithClusterOf: the label "cluster" of all series that queries read
 }
 
 // Local returns a client for the pager's ports on the loopback address. The transport decides which machine that is.

@@ -47,7 +47,7 @@ func (p Pager) Rule(ctx context.Context, name string) (v1.AlertingRule, error) {
 		}
 	}
 	return v1.AlertingRule{}, &BrokenError{"rule", "Prometheus has no rule " + name,
-		"install the rules of `quorate bundle write`, and check rule_files in prometheus.yml"}
+		"add core.yaml to rule_files in prometheus.yml, and reload Prometheus; an alert that the core lacks needs the full set"}
 }
 
 // RuleDelay returns the "for" of an alert rule.

@@ -12,6 +12,7 @@
 //
 //	pager    Prometheus, Alertmanager and the relay on one node; here also the user's own Prometheus and Alertmanager
 //	bundle   Quorate's rules and scrape jobs in the user's own Prometheus, where jobs and metrics can have other names
+//	core     the alert rules of core.yaml, which record no series; the other shipped rules are the full set
 //	problem  a series of quorate:problem:named: a current fault, whether or not its alert fires yet
 //	sight    what the pager could read in the last minutes, which shows whether its alerts can be out of date
 //	story    the list of current problems that an exporter supplies for a message

@@ -25,6 +25,8 @@ const FinderPath = "/alerts"
 const (
 	localTimeout = 2 * time.Second
 	peerTimeout  = 3 * time.Second // longer than localTimeout, which the other node's exporter may need itself
+	// recheckTimeout replaces localTimeout for a Prometheus that had no full set of rules at its last answer.
+	recheckTimeout = 250 * time.Millisecond
 	// cacheDuration is how long a result is reused, so that frequent requests do not overload the pager.
 	cacheDuration = 2 * time.Second
 	// maxPeerAnswer limits the size of a list of alerts, in bytes.
@@ -46,6 +48,7 @@ type Finder struct {
 	Get func(ctx context.Context, ip string) (*http.Response, error)
 
 	localCache, clusterCache cachedPager
+	lacksFullSet             bool // at the last answer of Local; the lock of localCache guards it
 
 	mu     sync.Mutex
 	pagers map[string]bool // IP addresses at which a pager was seen
@@ -108,9 +111,10 @@ func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 	ctx = context.WithoutCancel(ctx) // other requests share the result, so this one must not cancel the read
 	return f.localCache.get(func() (*cluster.Pager, error) {
 		name := f.members(ctx).Name
-		ctx, cancel := context.WithTimeout(ctx, localTimeout)
-		defer cancel()
-		p, err := f.Local.Problems(ctx, name)
+		p, err := f.readProblems(ctx, name)
+		if f.lacksFullSet {
+			return nil, nil
+		}
 		if f.Expected != nil && f.Expected() {
 			return p, err
 		}
@@ -123,6 +127,23 @@ func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 		}
 		return p, err
 	})
+}
+
+// readProblems asks Local, and updates f.lacksFullSet. The user's own Prometheus can have the core, which records no problems. Its empty
+// answer would be a false all-clear, so it counts as no pager, and is not waited for.
+func (f *Finder) readProblems(ctx context.Context, clusterName string) (*cluster.Pager, error) {
+	timeout := localTimeout
+	if f.lacksFullSet {
+		timeout = recheckTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	p, err := f.Local.Problems(ctx, clusterName)
+	if isOwnPrometheus := f.Local.names != nil; isOwnPrometheus && err == nil {
+		f.lacksFullSet = p.Sight.Answering == nil && p.Sight.MissedNodes == nil && len(p.Alerts) == 0
+	}
+	return p, err
 }
 
 // Read reads any pager of the cluster, preferably that of this node. It returns nil if the cluster has no pager, and an error if it has

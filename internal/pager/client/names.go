@@ -53,20 +53,29 @@ func (c *cachedNames) get(ctx context.Context, api v1.API) (rulegen.Names, error
 	return names, nil
 }
 
-func (p Pager) renaming(api v1.API) v1.API {
-	if p.names == nil {
+// rewriting returns an API that adapts each query to the names and the cluster of p.
+func (p Pager) rewriting(api v1.API) v1.API {
+	if p.names == nil && p.cluster == nil {
 		return api
 	}
-	return renamingAPI{api, p.names}
+	return rewritingAPI{api, p.names, p.cluster}
 }
 
-// A renamingAPI translates the default job and metric names in each query to those that its Prometheus uses.
-type renamingAPI struct {
+// A rewritingAPI limits each query to one cluster, and translates its default job and metric names to those that Prometheus uses.
+type rewritingAPI struct {
 	v1.API
-	names *cachedNames
+	names   *cachedNames // nil keeps the names
+	cluster *string      // nil reads all clusters
 }
 
-func (r renamingAPI) rename(ctx context.Context, query string) (string, error) {
+func (r rewritingAPI) rewrite(ctx context.Context, query string) (string, error) {
+	if r.cluster != nil {
+		query = withClusterLabel(query, *r.cluster)
+	}
+	if r.names == nil {
+		return query, nil
+	}
+
 	names, err := r.names.get(ctx, r.API)
 	if err != nil {
 		return query, err
@@ -78,8 +87,8 @@ func (r renamingAPI) rename(ctx context.Context, query string) (string, error) {
 }
 
 // Query implements v1.API.
-func (r renamingAPI) Query(ctx context.Context, query string, at time.Time, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
-	query, err := r.rename(ctx, query)
+func (r rewritingAPI) Query(ctx context.Context, query string, at time.Time, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
+	query, err := r.rewrite(ctx, query)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -87,8 +96,8 @@ func (r renamingAPI) Query(ctx context.Context, query string, at time.Time, opti
 }
 
 // QueryRange implements v1.API.
-func (r renamingAPI) QueryRange(ctx context.Context, query string, steps v1.Range, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
-	query, err := r.rename(ctx, query)
+func (r rewritingAPI) QueryRange(ctx context.Context, query string, steps v1.Range, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
+	query, err := r.rewrite(ctx, query)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -96,15 +105,15 @@ func (r renamingAPI) QueryRange(ctx context.Context, query string, steps v1.Rang
 }
 
 // LabelValues implements v1.API.
-func (r renamingAPI) LabelValues(ctx context.Context, label string, selectors []string, from, to time.Time,
+func (r rewritingAPI) LabelValues(ctx context.Context, label string, selectors []string, from, to time.Time,
 	options ...v1.Option) (model.LabelValues, v1.Warnings, v1.Infos, error) {
-	var renamed []string
+	var rewritten []string
 	for _, selector := range selectors {
-		selector, err := r.rename(ctx, selector)
+		selector, err := r.rewrite(ctx, selector)
 		if err != nil {
 			return nil, nil, nil, err
 		}
-		renamed = append(renamed, selector)
+		rewritten = append(rewritten, selector)
 	}
-	return r.API.LabelValues(ctx, label, renamed, from, to, options...)
+	return r.API.LabelValues(ctx, label, rewritten, from, to, options...)
 }

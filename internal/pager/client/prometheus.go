@@ -21,7 +21,7 @@ func (p Pager) prometheus() (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.renaming(v1.NewAPI(getOnlyClient{explainingClient{prometheus}})), nil
+	return p.rewriting(v1.NewAPI(getOnlyClient{explainingClient{prometheus}})), nil
 }
 
 // Unlimited returns the API of Prometheus without limits for time and size, for queries over long periods. Only the context ends a request.
@@ -30,7 +30,7 @@ func (p Pager) Unlimited() (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.renaming(v1.NewAPI(explainingClient{prometheus})), nil
+	return p.rewriting(v1.NewAPI(explainingClient{prometheus})), nil
 }
 
 // An explainingClient returns a descriptive error if something other than the API of Prometheus answers, such as a proxy. Without it, the

@@ -62,12 +62,17 @@ func (b *builder) addAlerts() error {
 		}
 		e := newEvent("alert", s, text)
 		e.Severity = severityOf(group)
-		e.independent = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
+		e.independent = isIndependentAlert(s)
 		e.alert = name
 		e.sent = services != nil
 		b.events = append(b.events, e)
 	}
 	return nil
+}
+
+// isIndependentAlert reports whether an alert is never an effect of the loss of a node.
+func isIndependentAlert(alert span) bool {
+	return slices.Contains([]string{"backups", "boot", "hardware", "migration"}, alert.label("subject"))
 }
 
 // inhibitedQuery selects the alerts that are effects of another one: quorate:problem applies the inhibition rules of Alertmanager.

@@ -46,17 +46,36 @@ func percent(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
 
 func byteRate(v float64) string { return human.Size(v) + "/s" }
 
+// chartQueries returns the queries of the charts. They read no recorded series, so they work with both sets of rules.
+func chartQueries() []chartQuery {
+	const ofNodes = `id=~"node/.+"`
+	rate := func(counter string) string { return "deriv(" + withAnyPrefix(counter, "") + "[15m])" }
+
+	cpu := withAnyPrefix(metricname.PVECPUUsageRatio, ofNodes)
+	memory := withAnyPrefix(metricname.PVEMemoryUsageBytes, ofNodes) + " / " + withAnyPrefix(metricname.PVEMemorySizeBytes, ofNodes)
+	osds := withAnyPrefix(metricname.CephOSDStatBytesUsed, "") + " / (" + withAnyPrefix(metricname.CephOSDStatBytes, "") + " > 0)"
+	poolTraffic := rate(metricname.CephPoolReadBytes) + " + " + rate(metricname.CephPoolWrittenBytes)
+	// The API has no counters of pools, but the current rates of all pools together.
+	traffic := fmt.Sprintf(`sum(clamp_min(max by (cluster, pool_id) (%s), 0))
+		or sum(max by (cluster, operation) (avg_over_time(quorate_ceph_client_bytes_per_second[15m])))`, fromQuorate(poolTraffic))
+
+	return []chartQuery{
+		{"CPU of the busiest node", "max(" + fromQuorate(cpu) + ")", percent, 1},
+		{"Memory of the fullest node", "max(" + fromQuorate(memory) + ")", percent, 1},
+		{"Fullest OSD", "max(" + fromQuorate(osds) + ")", percent, 1},
+		{"Data that guests read and write in Ceph", traffic, byteRate, 1024},
+	}
+}
+
+// fromQuorate leaves out the results of other exporters, which can have the same metric names.
+func fromQuorate(expr string) string {
+	return expr + " and on (cluster, job, instance) " + metricname.SourceUp
+}
+
 // charts reads the charts of the status page. A chart without data is left out. After an error, it still reads the others.
 func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
-	const poolTraffic = `deriv(` + metricname.CephPoolReadBytes + `[15m]) + deriv(` + metricname.CephPoolWrittenBytes + `[15m])`
-
 	r.step = chartStep
-	for _, q := range []chartQuery{
-		{"CPU of the busiest node", `max(` + metricname.PVECPUUsageRatio + `{id=~"node/.+"})`, percent, 1},
-		{"Memory of the fullest node", `max(pve_memory_usage_bytes{id=~"node/.+"} / pve_memory_size_bytes)`, percent, 1},
-		{"Fullest OSD", `max(cluster:ceph_osd_use:max)`, percent, 1},
-		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (` + poolTraffic + `), 0))`, byteRate, 1024},
-	} {
+	for _, q := range chartQueries() {
 		var values []model.SamplePair // of the only series
 		err := r.eachSeries(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
 		if err != nil {
@@ -67,7 +86,7 @@ func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
 		values = slices.DeleteFunc(values, func(v model.SamplePair) bool {
 			return math.IsNaN(float64(v.Value)) || math.IsInf(float64(v.Value), 0)
 		})
-		if len(values) >= 2 {
+		if len(values) > 0 {
 			all = append(all, q.draw(values, r.from, r.to))
 		}
 	}

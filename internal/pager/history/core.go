@@ -4,17 +4,20 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
 	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// The core has no recording rules. So its history has only the alerts, and the times without data.
+// The core has no recording rules. So its history has the alerts, the times without data, and the outages of nodes and guests that the
+// exporters have judged.
 
 const (
 	// coreAlerts selects the pending and firing alerts of Quorate.
@@ -32,6 +35,22 @@ const (
 	// minCoreTime is the shortest time without recording rules that is read as one with the core. A shorter one is a start of Prometheus.
 	minCoreTime = 10 * time.Minute
 )
+
+// withAnyPrefix returns a selector for a metric whose name other exporters have too, so that a bundle may have renamed it. matchers may be "".
+func withAnyPrefix(metric, matchers string) string {
+	return strings.TrimSuffix(anyPrefix+metric+`", `+matchers, ", ") + "}"
+}
+
+// current returns a query for the series of a selector that have a recent sample. A plain selector repeats them for 5 minutes after
+// Prometheus has stopped.
+func current(selector string) string {
+	return fmt.Sprintf("(%s and last_over_time(%[1]s%s))", selector, freshFor)
+}
+
+// withQuorum limits a query to the exporters that read a node with quorum.
+func withQuorum(expr string) string {
+	return fmt.Sprintf("(%s and on (cluster, job, instance) %s == 1)", expr, withAnyPrefix(metricname.PVEClusterQuorum, ""))
+}
 
 // readCore returns the events of a Prometheus that has the core, or errNoRules.
 func readCore(ctx context.Context, api v1.API, from, to time.Time) ([]Event, error) {
@@ -77,7 +96,7 @@ func loadedRules(ctx context.Context, api v1.API) ruleSet {
 					return fullSet
 				}
 			case v1.AlertingRule:
-				if rule.Labels["subject"] != "" && isOwnAlert(rule.Name) {
+				if client.IsOwnRule(rule) {
 					found = onlyAlerts
 				}
 			}
@@ -89,7 +108,7 @@ func loadedRules(ctx context.Context, api v1.API) ruleSet {
 // isOwnAlert reports whether Quorate has an alert of this name. A user's own alerts can have the label subject too.
 func isOwnAlert(name string) bool { return runbooks.Meaning(name) != "" }
 
-// withCoreTimes replaces the alerts and data gaps of the times in which a Prometheus had the core, as after a change of the rules. It
+// withCoreTimes replaces the events of the times in which a Prometheus had the core, as after a change of the rules. It
 // reports whether there are such times.
 func (b *builder) withCoreTimes(events []Event) (_ []Event, hasCore bool, _ error) {
 	times, err := b.readCoreTimes()
@@ -104,7 +123,7 @@ func (b *builder) withCoreTimes(events []Event) (_ []Event, hasCore bool, _ erro
 	// The data gaps of the core are right for both sets of rules, because they do not depend on the name of a job.
 	isOfCore := func(e Event) bool {
 		isDuring := func(s span) bool { return !e.Start.Before(s.from) && e.Start.Before(s.to) }
-		return e.Kind == "data" || e.Kind == "alert" && slices.ContainsFunc(times, isDuring)
+		return e.Kind == "data" || slices.Contains([]string{"alert", "node", "guest"}, e.Kind) && slices.ContainsFunc(times, isDuring)
 	}
 	all := slices.DeleteFunc(events, isOfCore)
 	for _, e := range core.events {
@@ -133,13 +152,22 @@ func (b *builder) readCoreTimes() (all []span, err error) {
 	return all, nil
 }
 
-// addCoreEvents adds the times without data, and an event for each time in which an alert fired.
+// addCoreEvents adds the times without data, the outages of nodes and guests, and an event for each time in which an alert fired.
 func (b *builder) addCoreEvents() error {
 	ran, err := b.read(scrapedNow + " or group(present_over_time(" + withoutExporter + freshFor + "))")
 	if err != nil {
 		return err
 	}
 	b.addGapsBetween(ran)
+
+	nodes, err := b.readNodeAbsences()
+	if err != nil {
+		return err
+	}
+	b.addNodeAbsences(nodes)
+	if err := b.addGuestOutages(nodes); err != nil {
+		return err
+	}
 
 	episodes, err := b.readEpisodes(b.gapsBetween(ran))
 	if err != nil {
@@ -204,6 +232,7 @@ func (b *builder) addCoreAlert(group []episode) error {
 
 	b.add("alert", first.span, "%s", text)
 	b.lastEvent().Severity = severityOf(spans)
+	b.lastEvent().independent = isIndependentAlert(first.span)
 	return nil
 }
 

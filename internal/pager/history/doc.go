@@ -1,10 +1,10 @@
 // Package history finds out from Prometheus what has happened in a cluster: outages of nodes, links, Ceph and guests, failovers,
 // migrations, failed tasks, and the alerts with their messages. That needs the recording rules of package alerts. With the
-// core, which has none, it finds only the alerts.
+// core, which has none, it finds the alerts, and the outages of nodes and guests that the exporters have judged.
 //
 // The input is a period, and one or more pagers. A pager is the Prometheus, Alertmanager and relay that Quorate installs on a node; the
 // user's own Prometheus can take its place. The output is a sorted list of [Event]. [Read] and [ReadAll] serve `quorate history`.
-// [Recent] serves the status page: it caches the last 24 hours, and adds charts and current values.
+// [Recent] serves the status page: it caches the last 24 hours, and adds charts, current values and the alerts of the core.
 //
 // A pager has no data while its node is off, and only a part while it is cut off. So the period is divided into segments, each of
 // which is read from the pager that saw most of the cluster. The events are made from the joined series.
@@ -25,5 +25,6 @@
 //   - loss: an outage or a time without quorum, with the start that the exporters have recorded.
 //   - absence: a time in which a guest did not run.
 //   - effect: an event that the loss of a node explains. It has its own time, and is marked if it directly follows that loss.
+//   - sign: a time in which an exporter reported a guest as off, with the core. The guest's outage lasts until it is seen to run.
 //   - episode: a time from the start of an alert of the core until its fault is known to be over.
 package history

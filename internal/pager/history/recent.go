@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/source"
 )
 
 const (
@@ -23,6 +24,9 @@ const (
 	// retryInterval replaces refreshInterval while Prometheus starts. Other errors are not retried sooner, because they can mean that
 	// Prometheus is overloaded.
 	retryInterval = 10 * time.Second
+	// alertsInterval and maxAlertsAge replace refreshInterval and maxResultAge for the alerts of the core.
+	alertsInterval = 10 * time.Second
+	maxAlertsAge   = 45 * time.Second
 	// readTimeout limits the read of the values, and then that of the events.
 	readTimeout = 5 * time.Second
 	// localReadTimeout is the time that the local pager gets if the read from all pagers has failed.
@@ -32,12 +36,16 @@ const (
 // ErrNoPrometheus means that no Prometheus runs at the address.
 var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 
-// ErrLoading means that the events are still being read, and that there is no recent result.
+// ErrLoading means that a read is still running, and that there is no recent result.
 var ErrLoading = errors.New("the pager has not answered yet")
 
 // A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
 type Recent struct {
 	Pager client.Pager
+	// ExporterID is set if Pager is the user's own Prometheus, which can have other clusters, and the core. See client.Pager.WithClusterOf.
+	ExporterID uint32
+	// HasOnlyToken is true if the exporter is not on a node. It then has no use for the full set, and needs no Latest.
+	HasOnlyToken bool
 	// Cluster returns the pagers of all nodes, from which the events are read. If it is nil or returns none, only Pager is read.
 	Cluster func(context.Context) ([]Source, error)
 	// ClusterName selects the values of Latest if Pager monitors several clusters. It may be nil, or return "".
@@ -45,95 +53,112 @@ type Recent struct {
 	// MaxWait is how long after the start of a refresh Read stops waiting for it. With 0, Read waits until the refresh has ended.
 	MaxWait time.Duration
 
-	mu     sync.Mutex
-	ready  chan struct{} // closed when Read need not wait for the running refresh; nil if none runs
-	early  *Latest       // what the running refresh has read before the charts and events, which take much longer
-	readAt time.Time
-	day    Day
-	err    error
+	day    refresher[Day]
+	alerts refresher[[]cluster.Alert]
+	early  atomic.Pointer[earlyLatest]
+}
+
+// An earlyLatest is what a refresh has read before the charts and events, which take much longer.
+type earlyLatest struct {
+	Latest
+	at time.Time
 }
 
 // A Day is what Prometheus knows about the last 24 hours.
 type Day struct {
-	Events []Event
-	Note   string // says why events or values can be missing
-	Charts []Chart
-	Latest Latest
+	Events   []Event
+	Note     string // says why events or values can be missing
+	OnlyCore bool   // Prometheus has the core, so CoreNote applies, and Latest is empty
+	Charts   []Chart
+	Latest   Latest
+
+	CoreAlerts *CoreAlerts // nil unless Prometheus is the user's own
 }
 
-// Read returns the last 24 hours. It keeps the result for a minute, or for 10 s while Prometheus starts. If a refresh takes longer than
-// MaxWait, it goes on in the background, and Read returns the previous result unless that is outdated. Day.Latest does not wait for
-// the events, and is also valid with an error.
-func (r *Recent) Read(ctx context.Context) (Day, error) {
-	if ready := r.refreshIfDue(ctx); ready != nil {
-		<-ready
-	}
+// CoreAlerts are the pending and firing alerts of the core. The verdict does not read them: the exporter has judged their faults itself.
+type CoreAlerts struct {
+	All []cluster.Alert
+	Err error // ErrLoading also if Prometheus has the full set, whose alerts a client.Finder reads
+}
 
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	day, err := r.day, r.err
-	if time.Since(r.readAt) > maxResultAge {
-		day, err = Day{Latest: Latest{Loading: true}}, ErrLoading
+// Read returns the last 24 hours. It keeps the result for a minute, and the alerts and the result of a Prometheus that starts for 10 s. If
+// a refresh takes longer than MaxWait, it goes on in the background, and Read returns the previous result unless that is outdated.
+// Day.Latest and Day.CoreAlerts do not wait for the events, and are also valid with an error.
+func (r *Recent) Read(ctx context.Context) (Day, error) {
+	interval := refreshInterval
+	if _, err := r.day.result(maxResultAge); isStarting(err) {
+		interval = retryInterval
 	}
-	if r.early != nil {
-		day.Latest = *r.early
+	awaitDay := r.day.refresh(ctx, interval, r.MaxWait, r.read)
+
+	var alerts *CoreAlerts
+	if r.ExporterID != 0 {
+		awaitAlerts := r.alerts.refresh(ctx, alertsInterval, r.MaxWait, r.readCoreAlerts)
+		awaitAlerts()
+		alerts = &CoreAlerts{}
+		alerts.All, alerts.Err = r.alerts.result(maxAlertsAge)
+	}
+	awaitDay()
+
+	day, err := r.day.result(maxResultAge)
+	day.CoreAlerts = alerts
+	day.Latest.Loading = errors.Is(err, ErrLoading) && !r.HasOnlyToken
+	if early := r.early.Load(); early != nil && time.Since(early.at) <= maxResultAge {
+		day.Latest = early.Latest
 	}
 	return day, err
 }
 
-// refreshIfDue starts a refresh if the result has expired and none runs. It returns r.ready.
-func (r *Recent) refreshIfDue(ctx context.Context) <-chan struct{} {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	isExpired := time.Since(r.readAt) > refreshInterval
-	isRetryDue := r.isPrometheusStarting() && time.Since(r.readAt) > retryInterval
-	isDue := isExpired || isRetryDue
-	if isDue && r.ready == nil {
-		r.ready = make(chan struct{})
-		// All visitors of the page share the result, so the refresh must go on if the first visitor cancels the request.
-		go r.refresh(context.WithoutCancel(ctx), r.ready)
-	}
-	return r.ready
+// isStarting reports whether a read failed because Prometheus did not run, or because it or the exporter had only just started.
+func isStarting(err error) bool {
+	starting := []error{ErrNoPrometheus, syscall.ECONNREFUSED, errNoRules, client.ErrNotScraped}
+	return slices.ContainsFunc(starting, func(one error) bool { return errors.Is(err, one) })
 }
 
-// refresh reads a new result. It closes ready when it has stored that, or after MaxWait.
-func (r *Recent) refresh(ctx context.Context, ready chan struct{}) {
-	setReady := sync.OnceFunc(func() { close(ready) })
-	defer setReady()
-	if r.MaxWait > 0 {
-		defer time.AfterFunc(r.MaxWait, setReady).Stop()
+// ownCluster returns r.Pager, limited to the cluster of this exporter if it is the user's own Prometheus.
+func (r *Recent) ownCluster(ctx context.Context) (_ client.Pager, onlyCore bool, _ error) {
+	if r.ExporterID == 0 {
+		return r.Pager, false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+
+	own, err := r.Pager.WithClusterOf(ctx, r.ExporterID)
+	isNotScraped := errors.Is(err, client.ErrNotScraped)
+	if r.HasOnlyToken || err != nil && !isNotScraped {
+		return own, r.HasOnlyToken, err
 	}
 
-	now := time.Now()
-	day, err := source.Protect(func() (Day, error) { return r.read(ctx, now) })
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		err = ErrNoPrometheus
+	// The full set has the data of the other nodes, also if this one is not scraped.
+	recorded, recordedErr := own.Query(ctx, "group(quorate:instance_node)", time.Time{})
+	if recordedErr != nil || len(recorded) > 0 {
+		return own, false, recordedErr
 	}
-
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.day = day
-	r.err = err
-	r.readAt = now
-	r.ready = nil
-	r.early = nil
+	return own, true, err
 }
 
-// isPrometheusStarting reports whether the last read failed because Prometheus did not run, or had only just started.
-func (r *Recent) isPrometheusStarting() bool {
-	return errors.Is(r.err, ErrNoPrometheus) || errors.Is(r.err, errNoRules)
+func (r *Recent) readCoreAlerts(ctx context.Context, _ time.Time) ([]cluster.Alert, error) {
+	own, onlyCore, err := r.ownCluster(ctx)
+	if err != nil || !onlyCore {
+		return nil, cmp.Or(err, ErrLoading)
+	}
+	return own.CoreAlerts(ctx)
 }
 
 func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
-	d, valuesErr := r.readValues(ctx, now)
-	var err error
-	d.Events, d.Note, err = r.readEvents(ctx, now)
+	own, onlyCore, err := r.ownCluster(ctx)
+	if err != nil {
+		r.early.Store(nil)
+		return Day{}, err
+	}
+
+	d, valuesErr := r.readValues(ctx, own, onlyCore, now)
+	d.Events, d.Note, err = r.readEvents(ctx, own, onlyCore, now)
 
 	// A node without a pager has no values or charts, which needs no note. It can still get the events from the other nodes.
 	noPager := errors.Is(valuesErr, syscall.ECONNREFUSED)
-	if err != nil && noPager {
-		return d, valuesErr
+	if r.ExporterID == 0 && err != nil && (noPager || errors.Is(err, syscall.ECONNREFUSED)) {
+		return d, ErrNoPrometheus
 	}
 	if valuesErr != nil && !noPager {
 		d.Note = strings.TrimSpace(d.Note + " Some values or charts of this page are missing: " + valuesErr.Error() + ".")
@@ -143,7 +168,7 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 
 // readEvents reads the events from all pagers. If that fails or there are no others, it reads only the local pager. The note tells the user
 // why events can be missing.
-func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event, note string, err error) {
+func (r *Recent) readEvents(ctx context.Context, own client.Pager, onlyCore bool, now time.Time) (events []Event, note string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
@@ -162,7 +187,8 @@ func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event,
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), localReadTimeout)
 		defer cancel()
 	}
-	local, err := Read(ctx, r.Pager, from, now)
+	local, err := Read(ctx, own, from, now)
+	local.HasCore = local.HasCore && !onlyCore // Day.OnlyCore says that
 	return local.Events, strings.TrimSpace(note + " " + local.Note()), err
 }
 
@@ -184,25 +210,34 @@ func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, 
 
 // readValues reads the charts and the latest values from the local pager. If a query fails, it still returns the results of the others,
 // together with the first error.
-func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
+func (r *Recent) readValues(ctx context.Context, own client.Pager, onlyCore bool, now time.Time) (Day, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
+	d := Day{OnlyCore: onlyCore}
+	var latestErr error
+	if !onlyCore { // the queries would have empty results, which mean that there is no fault
+		d.Latest, latestErr = r.readLatest(ctx, now)
+	}
+	r.early.Store(&earlyLatest{d.Latest, now})
+
+	api, err := own.Unlimited()
+	if err != nil {
+		return d, err
+	}
+	d.Charts, err = newReader(api, now.Add(-recentPeriod), now).charts(ctx)
+	return d, cmp.Or(latestErr, err)
+}
+
+func (r *Recent) readLatest(ctx context.Context, now time.Time) (Latest, error) {
 	api, err := r.Pager.Unlimited()
 	if err != nil {
-		return Day{}, err
+		return Latest{}, err
 	}
-	prometheus := newReader(api, now.Add(-recentPeriod), now)
 
 	var clusterName string
 	if r.ClusterName != nil {
 		clusterName = r.ClusterName(ctx)
 	}
-	latest, latestErr := prometheus.latest(ctx, clusterName)
-	r.mu.Lock()
-	r.early = &latest
-	r.mu.Unlock()
-
-	charts, chartsErr := prometheus.charts(ctx)
-	return Day{Latest: latest, Charts: charts}, cmp.Or(latestErr, chartsErr)
+	return newReader(api, now.Add(-recentPeriod), now).latest(ctx, clusterName)
 }

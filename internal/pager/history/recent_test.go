@@ -24,7 +24,7 @@ func prometheusFailingAt(word string) http.HandlerFunc {
 			http.Error(w, `{"status":"error","errorType":"execution","error":"duplicate series"}`, http.StatusUnprocessableEntity)
 		case !strings.HasSuffix(r.URL.Path, "query_range"):
 			fmt.Fprintf(w, success, "vector", `{"metric":{"id":"qemu/100"},"value":[1,"7"]}`)
-		case strings.Contains(query, "ceph_osd_use"), strings.HasPrefix(query, "group(present_over_time(quorate:node_up"):
+		case strings.Contains(query, "ceph_osd_stat_bytes_used"), strings.HasPrefix(query, "group(present_over_time(quorate:node_up"):
 			fmt.Fprintf(w, success, "matrix", fmt.Sprintf(`{"metric":{},"values":[[%d,"1"],[%d,"1"]]}`, now-60, now-45))
 		default:
 			fmt.Fprintf(w, success, "matrix", "")
@@ -66,10 +66,10 @@ func TestReadDoesNotWaitForAPagerThatHangs(t *testing.T) {
 		t.Errorf("without a result: %v", err)
 	}
 
-	r.mu.Lock()
-	r.day.Note = "previous"
-	r.readAt = time.Now().Add(-70 * time.Second)
-	r.mu.Unlock()
+	r.day.mu.Lock()
+	r.day.value.Note = "previous"
+	r.day.readAt = time.Now().Add(-70 * time.Second)
+	r.day.mu.Unlock()
 	if day, err := r.Read(t.Context()); err != nil || day.Note != "previous" {
 		t.Errorf("with the result of the last minute: %v, %+v", err, day)
 	}
@@ -94,7 +94,7 @@ func TestTheLatestValuesDoNotWaitForTheEvents(t *testing.T) {
 		return nil, nil
 	}
 
-	r.refreshIfDue(t.Context())
+	r.day.refresh(t.Context(), refreshInterval, r.MaxWait, r.read)
 	<-readsEvents
 	day, err := r.Read(t.Context())
 	if !errors.Is(err, ErrLoading) || day.Latest.Loading || day.Latest.Backup["qemu/100"] != 7 {

@@ -28,6 +28,9 @@ type Report struct {
 	HasCore bool     // Prometheus had only the core rules, in the whole period or in a part of it
 }
 
+// CoreNote says what the history has with the core.
+const CoreNote = "With the core rules, only outages of nodes and guests, and alerts are listed. An alert has the time at which it fired: its fault began earlier."
+
 // Note returns the sentences that say what the events lack, or "".
 func (r Report) Note() string {
 	var notes []string
@@ -35,7 +38,7 @@ func (r Report) Note() string {
 		notes = append(notes, fmt.Sprintf("No pager could be read on %s, so events can be missing.", human.ShortList(r.Unread)))
 	}
 	if r.HasCore {
-		notes = append(notes, "With the core rules, only alerts are listed. Each has the time at which it fired: its fault began earlier.")
+		notes = append(notes, CoreNote)
 	}
 	return strings.Join(notes, " ")
 }
