@@ -27,19 +27,21 @@ func (b *builder) readNodeAbsences() ([]nodeAbsence, error) {
 		return nil, err
 	}
 	crashes, err := b.readCrashes()
-	if err != nil || len(reports)+len(crashes) == 0 {
-		return nil, err
-	}
-
-	// Only an exporter with quorum reports a node as down. So the end of a report is the return of the node only in these times.
-	members := current("quorate_remote_node_up") + " or " + withQuorum(current(metricname.NodeInfo))
-	known, err := b.read("group by (cluster) (" + members + ")")
 	if err != nil {
 		return nil, err
 	}
 
+	var extended []span
+	for _, r := range reports {
+		end, err := b.firstWithMembers(r.label("cluster"), r.to)
+		if err != nil {
+			return nil, err
+		}
+		extended = append(extended, span{labels: nodeLabels(r), from: r.from, to: end})
+	}
+
 	var all []nodeAbsence
-	for _, missed := range b.join(b.untilKnown(reports, known)) {
+	for _, missed := range b.join(extended) {
 		a := nodeAbsence{span: missed, how: departureIn(missed, reports)}
 		a.wasShutDown = slices.ContainsFunc(reports, func(r span) bool {
 			return sameNode(r, missed) && r.overlaps(missed) && cluster.Departure(r.label("departure")) == cluster.ShutDown
@@ -56,17 +58,25 @@ func (b *builder) readNodeAbsences() ([]nodeAbsence, error) {
 	return all, nil
 }
 
-// untilKnown extends each span until the first time after it that is in a span of known of the same cluster. The results have only the
-// labels cluster and node.
-func (b *builder) untilKnown(spans, known []span) (all []span) {
-	for _, s := range spans {
-		end := b.to.Add(b.step)
-		if next := overlapping(known, span{labels: s.labels, from: s.to, to: end}); next != nil {
-			end = later(s.to, next[0].from)
+// firstWithMembers returns the first step from a time on at which an exporter had quorum, or the end of the period. Only such an exporter
+// reports a node as down, so only then is the end of a report the return of the node.
+func (b *builder) firstWithMembers(clusterName string, from time.Time) (time.Time, error) {
+	ofCluster := fmt.Sprintf("{cluster=%q}", clusterName)
+	expr := "group(" + current("quorate_remote_node_up"+ofCluster) + " or " + withQuorum(current(metricname.NodeInfo+ofCluster)) + ")"
+
+	end := b.to.Add(b.step)
+	for length := b.step; from.Before(end); length *= 8 { // usually the first step has the answer
+		until := earlier(from.Add(length), end)
+		runs, err := b.between(from, until).runs(b.ctx, expr)
+		if err != nil {
+			return time.Time{}, err
 		}
-		all = append(all, span{labels: nodeLabels(s), from: s.from, to: end})
+		if len(runs) > 0 {
+			return runs[0].from, nil
+		}
+		from = until
 	}
-	return all
+	return end, nil
 }
 
 func nodeLabels(s span) model.Metric {

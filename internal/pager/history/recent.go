@@ -29,6 +29,8 @@ const (
 	maxAlertsAge   = 45 * time.Second
 	// readTimeout limits the read of the values, and then that of the events.
 	readTimeout = 5 * time.Second
+	// ownReadTimeout replaces readTimeout for the user's own Prometheus, which can be busy, and has no other pager to fall back on.
+	ownReadTimeout = 30 * time.Second
 	// localReadTimeout is the time that the local pager gets if the read from all pagers has failed.
 	localReadTimeout = 3 * time.Second
 )
@@ -145,6 +147,13 @@ func (r *Recent) readCoreAlerts(ctx context.Context, _ time.Time) ([]cluster.Ale
 	return own.CoreAlerts(ctx)
 }
 
+func (r *Recent) timeout() time.Duration {
+	if r.ExporterID != 0 {
+		return ownReadTimeout
+	}
+	return readTimeout
+}
+
 func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 	own, onlyCore, err := r.ownCluster(ctx)
 	if err != nil {
@@ -169,7 +178,7 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 // readEvents reads the events from all pagers. If that fails or there are no others, it reads only the local pager. The note tells the user
 // why events can be missing.
 func (r *Recent) readEvents(ctx context.Context, own client.Pager, onlyCore bool, now time.Time) (events []Event, note string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout())
 	defer cancel()
 
 	from := now.Add(-recentPeriod)
@@ -211,7 +220,7 @@ func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, 
 // readValues reads the charts and the latest values from the local pager. If a query fails, it still returns the results of the others,
 // together with the first error.
 func (r *Recent) readValues(ctx context.Context, own client.Pager, onlyCore bool, now time.Time) (Day, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout())
 	defer cancel()
 
 	d := Day{OnlyCore: onlyCore}
