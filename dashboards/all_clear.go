@@ -22,10 +22,12 @@ type summary struct {
 // allClearKey is the column for the text of that row. Grafana shows it only while a row has the label.
 func (p Panel) allClearKey() Key {
 	colours := map[string]string{}
+	texts := map[string]string{}
 	for _, s := range p.allClears {
 		colours[s.text] = s.state.Colour
+		texts[s.text] = s.text
 	}
-	return Key{Label: "all_clear", Title: "Summary", Colours: colours}
+	return Key{Label: "all_clear", Title: "Summary", Colours: colours, Texts: func() map[string]string { return texts }}
 }
 
 // orAllClear adds a row with a text, such as "No alerts", to a table of faults. A cluster gets it if the first query has no row for any cluster,

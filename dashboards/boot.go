@@ -9,13 +9,13 @@ func bootRow() Row {
 	return Row{Title: "Resets", Panels: []Panel{
 		table("Last boot", about,
 			[]Key{
-				{Label: "node", Title: "Node", Width: 90},
+				{Label: "node", Title: "Node"},
 				{Label: "why", Title: "Reason", Texts: reasonTexts, isLast: true},
 				{Label: "before", Title: "Fault before", Texts: faultTexts, isLast: true},
 			},
 			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: `1000 * max by (cluster, node, why, before) (
   label_join(quorate_boot_timestamp_seconds{CLUSTER, node=~"$node"}, "why", "/", "journal", "reason"))`},
-		).none("unknown").descending("Booted").thenAscending("Node").size(24, 6).runbooks("NodeRebootedUnexpectedly"),
+		).none("unknown").descending("Booted").ascending("Node").size(24, fiveRows).runbooks("NodeRebootedUnexpectedly"),
 	}}
 }
 
@@ -52,5 +52,5 @@ func watchdogTable() Panel {
 			Expr: `max by (cluster, node) (1000 * quorate_watchdog_near_miss_timestamp_seconds{CLUSTER, node=~"$node"}
   or 0 * quorate_boot_id{CLUSTER, node=~"$node"})`,
 		},
-	).none("no data").descending("Nearly expired").thenAscending("Node").runbooks("WatchdogNearlyExpired")
+	).none("no data").descending("Nearly expired").ascending("Node").runbooks("WatchdogNearlyExpired")
 }

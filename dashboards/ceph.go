@@ -20,16 +20,16 @@ func ceph() Dashboard {
 				timeline("Health checks", "Problems that Ceph reports, including muted ones.", healthChecks, "{{name}}", checkWords()...).
 					runbooks("CephHealthMuted", "CephMonClockSkew", "CephMonDiskLow", "CephMonDiskCritical", "CephMgrModuleFailed"),
 			)},
-			{Title: "OSDs", Panels: sized(12, 8,
-				osdTable(),
+			{Title: "OSDs", Panels: []Panel{
+				osdTable().size(12, 8),
 				graph("Write latency of the slowest OSDs", "Mean write time of the five slowest OSDs. One slow OSD slows down all guests. "+oldWithToken, "ms",
 					line(`topk(5, max by (cluster, ceph_daemon) (avg_over_time(ceph_osd_commit_latency_ms{CLUSTER}[$__rate_interval]))`+withHost+`)`, "{{ceph_daemon}} {{hostname}}")).
-					steps(from(20, orange, "CephOSDSlow")),
-				osdSizeTable(),
+					steps(from(20, orange, "CephOSDSlow")).atMostPoints(timelinePoints),
+				osdSizeTable().size(12, twentyBars),
 				timeline("OSDs by host", "Shows whether all OSDs of the host are up.", osdsByHost, "{{hostname}}",
 					upWords("all up", "OSDs down", orange, "CephOSDDown")...).
-					runbooks("CephOSDHostDown", "CephOSDFlapping", "CephOSDDiskLost"),
-			)},
+					size(12, twentyBars).runbooks("CephOSDHostDown", "CephOSDFlapping", "CephOSDDiskLost"),
+			}},
 			{Title: "Placement groups", Panels: sized(12, 7,
 				pgGraph(),
 				graph("Missing and misplaced copies", "Number of copies of objects. Misplaced: safe, but not in their final place. Missing: Ceph must create them again. Unfound: lost, unless an OSD that is down comes back.", "short",
@@ -56,7 +56,7 @@ func ceph() Dashboard {
 			}},
 			tileRow("Redundancy", canLoseHostsTile()).needsPackage(),
 			Row{Title: "Details of pools", Panels: []Panel{
-				poolTable().size(24, 6),
+				poolTable().size(24, fiveRows),
 				// Ceph's counters of a pool fall a little when an OSD leaves or returns. rate() would take that for a reset, and show a peak.
 				graph("Requests by pool", "Reads and writes per second.", "ops",
 					line(byPool(`clamp_min(deriv(ceph_pool_rd{CLUSTER}[$__rate_interval]) + deriv(ceph_pool_wr[$__rate_interval]), 0)`), "{{name}}")).size(24, 8),
@@ -242,28 +242,28 @@ func osdLabels(labels string) Column {
 
 func osdTable() Panel {
 	return table("OSDs", "All OSDs that have ever started. Those that are down come first, and some of their values are missing.",
-		[]Key{{Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "hostname", Title: "Host", minPixels: 80}},
+		[]Key{{Label: "ceph_daemon", Title: "OSD"}, {Label: "hostname", Title: "Host"}},
 		Column{Title: "Up", Expr: ofOSD(`ceph_osd_up{CLUSTER}` + withCeph), Words: upWords("up", "down", orange, "CephOSDDown")},
-		Column{Title: "In", Expr: ofOSD(`ceph_osd_in{CLUSTER}`), Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true, pixels: 50},
+		Column{Title: "In", Expr: ofOSD(`ceph_osd_in{CLUSTER}`), Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true},
 		Column{Title: "Write time", Expr: ofOSD(`ceph_osd_commit_latency_ms{CLUSTER} and ceph_osd_up == 1`), Unit: "ms"},
 		Column{Title: "Used", Expr: ofOSD(`ceph_osd_stat_bytes_used{CLUSTER} / (ceph_osd_stat_bytes > 0)`), Unit: "percentunit", Bar: true},
 		osdLabels("hostname"),
-	).none("no Ceph data").ascending("Up")
+	).none("no Ceph data").ascending("Up").ascending("In").descending("Used")
 }
 
 func osdSizeTable() Panel {
 	return table("Sizes of OSDs", "The size of each OSD, and its share of the data. A weight below 1 moves data to other OSDs.",
-		[]Key{{Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "hostname", Title: "Host", minPixels: 80}, {Label: "device_class", Title: "Class", Width: 70}},
+		[]Key{{Label: "ceph_daemon", Title: "OSD"}, {Label: "hostname", Title: "Host"}, {Label: "device_class", Title: "Class"}},
 		Column{Title: "Size", Expr: ofOSD(`ceph_osd_stat_bytes{CLUSTER}`), Unit: "bytes"},
 		Column{Title: "PGs", Expr: ofOSD(`ceph_osd_numpg{CLUSTER}`)},
 		Column{Title: "Weight", Expr: ofOSD(`ceph_osd_weight{CLUSTER}`)},
 		osdLabels("hostname, device_class"),
-	).none("no Ceph data")
+	).none("no Ceph data").ascending("Weight").ascending("OSD")
 }
 
 func poolTable() Panel {
 	return table("Pools", "All pools. The free space depends on the fullest OSD. A pool with a storage has no limit here, but that of its storage.",
-		[]Key{{Label: "name", Title: "Pool"}},
+		[]Key{{Label: "name", Title: "Pool", example: "cephfs_metadata"}},
 		Column{Title: "Used", Expr: byPool(`ceph_pool_percent_used{CLUSTER}`), Unit: "percentunit", Bar: true},
 		Column{Title: "Stored", Expr: byPool(`ceph_pool_stored{CLUSTER}`), Unit: "bytes"},
 		Column{Title: "Free", Expr: byPool(`ceph_pool_max_avail{CLUSTER}`), Unit: "bytes"},
@@ -275,7 +275,7 @@ func poolTable() Panel {
 		Column{Title: "Recovery", Expr: byPool(`ceph_pool_recovering_bytes_per_sec{CLUSTER}`), Unit: "Bps"},
 		limitColumn(ofPools(pastLimit("CephPoolNearFull")), ofPools(`quorate_ceph_pool_used_ratio{CLUSTER}`),
 			Word{1, "near", orange, "CephPoolNearFull"}),
-	).none("no Ceph data")
+	).none("no Ceph data").descending("Inactive").descending("Undersized").descending("Limit").descending("Used")
 }
 
 // ofPools replaces the label pool with the label name, and keeps only the pools that the user has chosen in the menu.

@@ -2,7 +2,7 @@ package dashboards
 
 import "strings"
 
-// cluster returns the overview page. Its first two rows fit on one screen, and each tile links to the page with the details.
+// cluster returns the overview page. Its first screen has the faults and the load, and each tile links to the page with the details.
 func cluster() Dashboard {
 	return Dashboard{
 		UID: uidCluster, Title: "Cluster",
@@ -18,22 +18,20 @@ func cluster() Dashboard {
 				cephTile("Ceph").detail(uidCeph),
 			)...),
 			{Title: "Alerts, guests and nodes", Panels: []Panel{
-				nodeOverviewTable().size(12, 6),
-				alertTable().size(12, 6),
-				busiestGuestsTable().size(15, 14),
-				highestLoadGraph().size(4, 7).detail(uidGuests),
-				cephTrafficGraph().size(5, 7).detail(uidCeph),
-				fullestStoragesTable().size(9, 7),
+				alertTable().size(16, fiveRows),
+				highestLoadGraph().size(8, fiveRows).detail(uidGuests),
+				nodeOverviewTable().size(14, fiveRows),
+				fullestStoragesTable().size(10, fiveRows),
+				busiestGuestsTable().size(16, 14),
+				cephTrafficGraph().size(8, 6).detail(uidCeph),
+				oldestBackupsTable().size(8, 8),
 			}},
-			{Title: "Past alerts, and backups", Panels: []Panel{
-				pastAlertsTable().size(16, 11),
-				oldestBackupsTable().size(8, 11),
-			}},
-			{Title: "Selected time range", Panels: []Panel{
-				nodeTimeline("Nodes", ".+").size(8, 7).detail(uidQuorum),
-				pgGraph().none("no Ceph data").size(8, 7).detail(uidCeph),
-				iopsGraph().none("no Ceph data").size(8, 7).detail(uidCeph),
-			}},
+			{Title: "Past alerts", Panels: []Panel{pastAlertsTable().size(24, 9)}},
+			{Title: "Selected time range", Panels: sized(8, twentyBars,
+				nodeTimeline("Nodes", ".+").detail(uidQuorum),
+				pgGraph().none("no Ceph data").detail(uidCeph),
+				iopsGraph().none("no Ceph data").detail(uidCeph),
+			)},
 			fullSetRow(),
 		},
 	}
@@ -48,13 +46,13 @@ func busiestGuestsTable() Panel {
 	names := strings.ReplaceAll(guestsWithNames, `, node=~"$node", id=~"$guest"`, "")
 
 	return table("Guests: down first, then the busiest", "All guests, by their state and then by their CPU load. "+aboutDownWords,
-		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 60}),
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests}),
 		guestStateColumn(allGuests),
-		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 68},
-		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 68},
+		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory},
 		lastBackupColumn(allGuests),
 		Column{Expr: names},
-	).none("unknown").descending("State").thenDescending("CPU").detail(uidGuests)
+	).none("unknown").descending("State").descending("CPU").detail(uidGuests)
 }
 
 // nodeOverviewTable lists the nodes that are down first, and then those with the most updates.
@@ -72,19 +70,19 @@ func nodeOverviewTable() Panel {
   or ` + unknownNodes + `)`
 	}
 	keys := []Key{
-		{Label: "node", Title: "Node", Link: uidGuests, minPixels: 52},
-		{Label: "updates", Title: "Updates", Width: 74, isLast: true, words: []Word{unknownWord()}},
-		{Label: "reboot", Title: "Reboot", Width: 74, isLast: true, words: []Word{unknownWord(), {0, "no", green, ""}, {1, "pending", grey, ""}}},
+		{Label: "node", Title: "Node", Link: uidGuests},
+		{Label: "updates", Title: "Updates", isLast: true, words: []Word{unknownWord()}},
+		{Label: "reboot", Title: "Reboot", isLast: true, words: []Word{unknownWord(), {0, "no", green, ""}, {1, "pending", grey, ""}}},
 	}
 
 	return table("State and load of nodes", about, keys,
 		Column{Title: "State", Expr: nodeStates(".+"), Words: nodeWords()},
-		Column{Title: "Guests", Expr: runningGuests(`pve_guest_info{CLUSTER}`), pixels: 66},
-		Column{Title: "CPU", Expr: nodeLoad(".+", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true, pixels: 72},
-		Column{Title: "Memory", Expr: nodeLoad(".+", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true, colour: memory, pixels: 72},
+		Column{Title: "Guests", Expr: runningGuests(`pve_guest_info{CLUSTER}`)},
+		Column{Title: "CPU", Expr: nodeLoad(".+", "pve_cpu_usage_ratio", ""), Unit: "percentunit", Bar: true},
+		Column{Title: "Memory", Expr: nodeLoad(".+", "pve_memory_usage_bytes", "pve_memory_size_bytes"), Unit: "percentunit", Bar: true, colour: memory},
 		Column{Expr: asLabel("updates", "quorate_updates_pending")},
 		Column{Expr: asLabel("reboot", "quorate_reboot_pending")},
-	).none("unknown").ascending("State").thenDescending("Updates").detail(uidGuests)
+	).none("unknown").ascending("State").descending("Updates").detail(uidGuests)
 }
 
 func highestLoadGraph() Panel {
@@ -111,7 +109,7 @@ func oldestBackupsTable() Panel {
 	return table("Oldest backups", about, guestKeys(),
 		lastBackupColumn(allGuests),
 		Column{Expr: `group by (cluster, id) (` + allGuests + `)` + named},
-	).none("unknown").ascending("Last backup").runbooks("GuestBackupOld", "BackupFailed")
+	).none("unknown").descending("Last backup").runbooks("GuestBackupOld", "BackupFailed")
 }
 
 func fullestStoragesTable() Panel {
@@ -123,8 +121,8 @@ func fullestStoragesTable() Panel {
 	byName := func(faults string) string { return `group by (cluster, storage) (` + faults + `)` }
 
 	return table("Fullest storages", about, []Key{{Label: "storage", Title: "Storage"}},
-		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true, pixels: 68},
+		Column{Title: "Used", Expr: storageUse(".+") + "\nor " + cephSpace, Unit: "percentunit", Bar: true},
 		storageLimitColumn(byName, storageUse(".+")),
 		daysLeftColumn(least(storageDaysLeft(".+"))),
-	).none("unknown").descending("Used").detail(uidGuests)
+	).none("unknown").descending("Limit").descending("Used").detail(uidGuests)
 }

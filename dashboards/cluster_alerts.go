@@ -21,16 +21,18 @@ func withAlertKeys(alerts string) string {
     "id", "qemu/$1", "vmid", "(.+)"), "link", "link $1", "link", "(.+)"), "severity", "` + lowestSeverity + `", "severity", "info")`)
 }
 
+func severities() []string { return []string{"critical", "warning", "info"} }
+
 func alertKeys() []Key {
 	return []Key{
 		{
-			Label: "severity", Title: "Severity", Width: 75,
+			Label: "severity", Title: "Severity", values: severities(),
 			Texts:   func() map[string]string { return map[string]string{lowestSeverity: "info"} },
 			Colours: map[string]string{"critical": red, "warning": orange, lowestSeverity: blue},
 		},
-		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts, mayBeCut: true},
-		{Label: "id", Title: "Guest", Width: 70, guest: true},
-		{Label: "where", Title: "Where", minPixels: 110},
+		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts},
+		{Label: "id", Title: "Guest", guest: true},
+		{Label: "where", Title: "Where", example: "mon.pve20 pve20"},
 	}
 }
 
@@ -47,7 +49,7 @@ func alertTable() Panel {
 	).
 		orAllClear("No alerts", allAnswer(`pve_cluster_quorum == 1 and on (cluster, instance) `+rulesAreLoaded)).
 		orNote("No alerts, if core.yaml is loaded", allAnswer(`pve_cluster_quorum == 1`)).
-		none("none listed; rules or data may be missing").ascending("Severity").thenDescending("State").shows(WhileAlerting)
+		none("none listed; rules or data may be missing").ascending("Severity").descending("State").shows(WhileAlerting)
 }
 
 // An episode of an alert lasts until Prometheus has seen that the alert is neither firing nor pending. The start that Prometheus records
@@ -95,23 +97,23 @@ const (
 
 // pastAlertsTable has a row for each episode of an alert.
 func pastAlertsTable() Panel {
-	const about = "Each alert that has fired, the newest first. Began: when its rule first saw the fault. " +
+	const about = "Each alert that has fired: those without an end first, and then the newest. Began: when its rule first saw the fault. " +
 		"Lasted: from then until it last fired, to about a minute. An alert can outlast its fault by some minutes. " +
 		"no end seen: it still fires, it went on for over a day after this time range, or Prometheus did not run for an hour."
 	const byEpisode = `max by (cluster, severity, alertname, id, where, boot, end`
 	began := `label_replace(label_replace(1000 * ` + episodeStarts + `,
   "state", "ended", "", ""), "state", "no end seen", "end", ".+[.]5")`
 
-	keys := append(alertKeys(), Key{Label: "state", Title: "State", Width: 95}, Key{Label: "boot"}, Key{Label: "end"})
+	keys := append(alertKeys(), Key{Label: "state", Title: "State", values: []string{"ended", "no end seen"}}, Key{Label: "boot"}, Key{Label: "end"})
 	for i := range keys {
 		keys[i].isLast = true
 	}
 
 	return table("Alerts of this time range and the day before", about, keys,
-		Column{Title: "Began", Expr: byEpisode + `, state) (` + withAlertKeys(began) + `)`, Unit: "time:MM-DD HH:mm", pixels: 100},
+		Column{Title: "Began", Expr: byEpisode + `, state) (` + withAlertKeys(began) + `)`, Unit: "time:MM-DD HH:mm"},
 		Column{
 			Title: "Lasted", Expr: byEpisode + `) (` + withAlertKeys(`60 * floor(`+episodeLengths+` / 60)`) + `)`,
-			Unit: "s", Words: []Word{{0, "< 1 min", grey, ""}}, Plain: true, pixels: 85,
+			Unit: "s", Words: []Word{{0, "< 1 min", grey, ""}}, Plain: true,
 		},
-	).none("none recorded; rules or data may be missing").descending("Began").shows(WhileAlerting)
+	).none("none recorded; rules or data may be missing").descending("State").descending("Began").shows(WhileAlerting)
 }

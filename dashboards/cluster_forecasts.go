@@ -33,7 +33,7 @@ or 3 * ` + guests + `) and ` + guests, Words: []Word{
 		}},
 		ageColumn("Age", backupAge+` and `+guests+` or -`+guests),
 		Column{Expr: guests + named},
-	).none("unknown: no guest is reported").ascending("Backup").thenDescending("Age")
+	).none("unknown: no guest is reported").ascending("Backup").descending("Age")
 }
 
 // ageColumn shows seconds, and -1 as unknown.
@@ -45,7 +45,7 @@ func ageColumn(title, expr string) Column {
 const (
 	poolGrowthHorizon = 5   // how far the alert CephPoolGrowth looks ahead; it gives no date
 	forecastLimit     = 365 // a later date counts as no forecast
-	nearlyFull        = 366 // without a forecast; sorts before the unknown rows, of which one lost NAS gives one for each node
+	nearlyFull        = 366 // without a forecast; sorts before the unknown rows
 	notMeasured       = 367
 	noForecast        = 368 // sorts last
 )
@@ -61,6 +61,10 @@ func fullFirstTable() Panel {
 	// Proxmox VE repeats the last values of a lost node for 5 minutes.
 	const storages = `(quorate:storage_used:ratio{CLUSTER} unless on (cluster, node) ` + offlineNodes + `)`
 	const pools = `(` + rulegen.PoolUsed + ` and pool:ceph_pool_percent_used:max{CLUSTER})`
+	// The rules have a series without a node for each storage that is not measured, and one for each of its nodes.
+	const shared = `quorate:storage_listed == 1`
+	const unmeasured = `quorate:storage_unmeasured{CLUSTER, node!=""} unless on (cluster, storage) ` + shared + `
+  or quorate:storage_unmeasured{CLUSTER, node=""} and on (cluster, storage) ` + shared
 
 	fullIn := fmt.Sprintf(`0 * %[1]s and on (cluster, node, storage) ALERTS{alertname="StorageFull"}
 or 0 * ((%[1]s or %[2]s) > %[6]g)
@@ -71,20 +75,20 @@ or min without (alertname) (
 )
 or 0 * ((%[1]s or %[2]s) > %[9]g) + %[10]d
 or 0 * (%[1]s or %[2]s) + %[3]d
-or 0 * (quorate:storage_used:ratio{CLUSTER} or quorate:storage_unmeasured{CLUSTER, node!=""}) + %[5]d`,
+or 0 * (quorate:storage_used:ratio{CLUSTER} or %[11]s) + %[5]d`,
 		storages, pools, noForecast, poolGrowthHorizon, notMeasured, fullShare(), rulegen.PoolFullSeconds(),
-		forecastLimit, defaultLimit("StorageNearFull"), nearlyFull)
+		forecastLimit, defaultLimit("StorageNearFull"), nearlyFull, unmeasured)
 
-	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage"}},
-		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, pixels: 92, Words: []Word{
+	return table("Storage that is full first", about, []Key{{Label: "place", Title: "Storage", example: "Ceph pool cephfs_metadata"}},
+		Column{Title: "Full in", Expr: byPlace(fullIn), Unit: "suffix: days", Plain: true, whole: true, Words: []Word{
 			{0, "now", red, "StorageFull"},
 			{poolGrowthHorizon, "~5 days", orange, "CephPoolGrowth"},
 			{nearlyFull, "no forecast", grey, ""},
 			{notMeasured, "unknown", purple, ""},
 			{noForecast, "no forecast", grey, ""},
 		}},
-		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true, pixels: 62},
-	).none("no storage is reported, or the rules give no data").ascending("Full in").thenDescending("Used")
+		Column{Title: "Used", Expr: byPlace(storages + ` or ` + pools), Unit: "percentunit", whole: true},
+	).none("no storage is reported, or the rules give no data").ascending("Full in").descending("Used")
 }
 
 // byPlace replaces the labels node, storage and pool with the label place, such as "local on pve1". The names are those of the status page.

@@ -12,11 +12,11 @@ const (
 // fullSetRow has the only panels that read recording rules.
 func fullSetRow() Row {
 	return Row{Title: "Causes and forecasts (need the full set of rules)", Collapsed: true, Panels: []Panel{
-		problemTable().size(24, 6),
-		guestsOffTable().size(20, 6),
-		rulesTile().size(4, 6),
-		backupTable().size(12, 7),
-		fullFirstTable().size(12, 7),
+		problemTable().size(24, fiveRows),
+		guestsOffTable().size(20, fiveRows),
+		rulesTile().size(4, fiveRows),
+		backupTable().size(12, fiveRows),
+		fullFirstTable().size(12, fiveRows),
 	}}
 }
 
@@ -72,9 +72,9 @@ func guestsOffTable() Panel {
 		"moved: it runs on another node, and its own is still offline. The time until HA restarts one is an estimate."
 	const rows = `(` + guestsOff + ` or ` + movedGuests + `)`
 	keys := []Key{
-		{Label: "id", Title: "Guest", Width: 70, guest: true},
+		{Label: "id", Title: "Guest", guest: true},
 		{Label: "name", Title: "Name"},
-		{Label: "node", Title: "Node", Link: uidGuests, Width: 70},
+		{Label: "node", Title: "Node", Link: uidGuests},
 	}
 
 	return table("Restarts of guests", about, keys,
@@ -94,12 +94,13 @@ or 0 * ` + movedGuests + ` + 2`,
 			Plain: true,
 		},
 		ageColumn("Last backup", `0 * `+rows+` + on (cluster, id) group_left () `+backupAge+` or 0 * `+rows+` - 1`),
-	).none("no guest is reported, or the rules give no data").ascending("State").thenDescending("Last backup").shows(WhileAlerting)
+	).none("no guest is reported, or the rules give no data").ascending("State").descending("Last backup").shows(WhileAlerting)
 }
 
 func problemKeys() []Key {
 	return []Key{
-		{Label: "severity", Title: "Severity", Width: 75, Colours: map[string]string{"critical": red, "warning": orange}}, {Label: "what", Title: "Where"},
+		{Label: "severity", Title: "Severity", values: severities(), Colours: map[string]string{"critical": red, "warning": orange}},
+		{Label: "what", Title: "Where", example: "vm:1000 (fileserver1)"},
 		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts},
 		{Label: "node"}, {Label: "link"}, {Label: "ceph_daemon"}, {Label: "id"}, {Label: "name"},
 	}

@@ -14,7 +14,11 @@ func TestTheFirstScreenOfClusterHasTheFaultsAndTheLoad(t *testing.T) {
 	}
 
 	eachDrawn(t, func(where string, d drawn) {
-		if d.GridPos.Y+d.GridPos.H <= 25 {
+		height := d.GridPos.H
+		if d.Title == busiestGuestsTable().Title {
+			height = 6 // its first four rows
+		}
+		if d.GridPos.Y+height <= 25 {
 			missing = slices.DeleteFunc(missing, func(name string) bool { return name == where })
 		}
 	})
@@ -163,8 +167,8 @@ func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {
 func TestGuestsThatAreDownComeFirst(t *testing.T) {
 	for _, p := range []Panel{busiestGuestsTable(), guestTable()} {
 		words := slices.SortedFunc(slices.Values(p.Columns[0].Words), func(a, b Word) int { return a.Value - b.Value })
-		if p.Sort != "State" || !p.Newest || !slices.Equal(words[len(words)-len(downWords()):], downWords()) {
-			t.Errorf("%s is sorted by %s, with the words %v", p.Title, p.Sort, words)
+		if p.order[0] != (sorting{"State", true}) || !slices.Equal(words[len(words)-len(downWords()):], downWords()) {
+			t.Errorf("%s is sorted by %v, with the words %v", p.Title, p.order, words)
 		}
 	}
 }

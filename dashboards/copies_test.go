@@ -130,7 +130,7 @@ func (w walk) inputs() []input {
 }
 
 // invented are series that the walk does not have: its lab has no quorum device, no replication and no guest that cannot fail over.
-// Its exporters read no journal, no ports and no I/O of Ceph's clients.
+// Its exporters read no journal, no ports and no I/O of Ceph's clients, and export no used share by the name of a pool.
 func invented() []recording {
 	const (
 		target  = `job="proxmox",` + walkNode
@@ -162,6 +162,7 @@ func invented() []recording {
 		{"quorate_ceph_client_bytes_per_second", `operation="write",` + target, "8192+0x100"},
 		{"quorate_ceph_client_operations_per_second", `operation="read",` + target, "1+0x100"},
 		{"quorate_ceph_client_operations_per_second", `operation="write",` + target, "2+0x100"},
+		{"quorate_ceph_pool_used_ratio", `pool="ecpool",` + target, "0.01+0x100"},
 		{"corosync_qdevice_configured", target, "1+0x100"},
 		{"corosync_qdevice_cast_vote", target, "1+0x100"},
 		{"quorate_backup_timestamp_seconds", target, "1+0x100"},
@@ -190,7 +191,7 @@ func of(expr, cluster string) string {
 	expr = strings.ReplaceAll(expr, pastPeriod, "2h")            // promtool allows too few samples for a day
 	expr = strings.ReplaceAll(expr, inRange, "[10m:3s] @ end()") // the walk is healthy for less than two steps of 12 s
 	expr = strings.NewReplacer("$__rate_interval", "12s", "$__interval", "12s", "$__range", "10m", `=~"$cluster"`, `="`+cluster+`"`).Replace(Resolve(expr))
-	for _, name := range []string{"node", "guest", "pool", "vmid"} {
+	for _, name := range []string{"node", "guest", "pool", "vmid", topCPU, topMemory, haBars} {
 		expr = strings.ReplaceAll(expr, "$"+name, ".*")
 	}
 	return expr

@@ -10,8 +10,10 @@
 //	model.go panel.go        the types of which a page is made, and their constructors
 //	queries.go               the joins that choose the exporters whose values count
 //	events.go nodes.go …     expressions and value texts that several pages share
+//	preselection.go          hidden variables that choose the guests of a graph
 //	all_clear.go             the row of a table that is proven to be empty
 //	missing_data.go          what a panel shows without its data
+//	table_widths.go          the width of each column, from its longest text
 //	render.go render_*.go    from these types to Grafana's JSON, with Grafana's Foundation SDK
 //	json/UID.json            the shipped files; `make dashboards` writes them, and a test checks that they are current
 //	provisioning/            the files that make Grafana load the dashboards from a folder
@@ -19,7 +21,9 @@
 // The program imports only the packages json and provisioning, so that it does not compile the SDK.
 //
 // The tests of this package require that each panel has:
-//   - A title, a description, a unit, and a text for a missing value. The title of a tile must fit on a small screen.
+//   - A title, a description, a unit, and a text for a missing value. The title must fit on a small screen.
+//   - Room for five to twenty nodes. A table shows at least five rows, those with a fault first, and cuts none of its words. A timeline of
+//     nodes has room for twenty bars.
 //   - Queries that read only the clusters that the user has chosen. For that, a selector contains CLUSTER, which also matches a series
 //     without the label cluster.
 //   - Queries that use only metrics of the exporter and ALERTS, outside of that one row and of rulesAreLoaded. If several exporters export

@@ -69,7 +69,7 @@ func TestAGuestOfALostNodeKeepsItsNameAndItsLastBackup(t *testing.T) {
 		input{`quorate_guest_lost_info{cluster="a",id="qemu/300",node="pve3",name="mail"}`, "1"},
 		input{`quorate_guest_backup_timestamp_seconds{cluster="a",instance="pve3",id="qemu/300"}`, "7 stale"})
 	withoutRules(t, inputs,
-		columnTest(oldestBackupsTable(), 0, sample{`{id="qemu/300"}`, 7000}),
+		columnTest(oldestBackupsTable(), 0, sample{`{id="qemu/300"}`, 15 - 7}),
 		exprTest{"group by (name) (" + of(guestsWithNames, "a") + ")", at(5), []sample{{`{name="mail"}`, 1}}})
 }
 

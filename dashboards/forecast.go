@@ -27,10 +27,10 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
 		"unknown: a fact that the start depends on was not read. The status page lists the risks."
 	return table("If its node fails", about,
 		[]Key{
-			{Label: "id", Title: "HA guest", Width: 85, guest: true},
-			{Label: "name", Title: "Name", Width: 130},
-			{Label: "node", Title: "Runs on", Width: 80},
-			{Label: "text", Title: "Where, or why not", isLast: true},
+			{Label: "id", Title: "HA guest", guest: true},
+			{Label: "name", Title: "Name"},
+			{Label: "node", Title: "Runs on"},
+			{Label: "text", Title: "Where, or why not", isLast: true, example: "the device of the mapping gpu (hostpci0) has no IOMMU group on node20 (accepted)"},
 		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
 		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` + orAllStarted + `))` + named},
@@ -40,7 +40,7 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}` +
   or on (cluster, id) ` + quorumReason + `
   or on (cluster, id) ` + otherReasonOrTarget + `
 ))`},
-	).none("no HA guest runs, or no HA data").descending("Forecast").thenAscending("HA guest").runbooks("HAFailoverImpossible")
+	).none("no HA guest runs, or no HA data").descending("Forecast").ascending("HA guest").runbooks("HAFailoverImpossible")
 }
 
 func forecastWords() []Word {

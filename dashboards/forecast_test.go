@@ -41,8 +41,8 @@ func TestWithATokenTheForecastNamesTheReasonOrTheTarget(t *testing.T) {
 
 func TestTheForecastListsTheWorstGuestsFirstAndNamesNoCommandOfThePackage(t *testing.T) {
 	p := forecastTable()
-	if last := forecastWords()[len(forecastWords())-1]; p.Sort != p.Columns[outcomeColumn].Title || !p.Newest || last.Text != "would stay off" {
-		t.Errorf("the table is sorted by %q, descending: %t, and the highest value is %q", p.Sort, p.Newest, last.Text)
+	if last := forecastWords()[len(forecastWords())-1]; p.order[0] != (sorting{p.Columns[outcomeColumn].Title, true}) || last.Text != "would stay off" {
+		t.Errorf("the table is sorted by %v, and the highest value is %q", p.order, last.Text)
 	}
 	if texts := p.About + p.Columns[reasonColumn].Expr; strings.Contains(texts, "quorate what-if") {
 		t.Errorf("the table names a command that needs the package: %s", texts)

@@ -68,5 +68,5 @@ func namingGuests(expr string) string {
 
 // guestKeys returns the keys of a table with a row for each guest, followed by more.
 func guestKeys(more ...Key) []Key {
-	return append([]Key{{Label: "id", Title: "Guest", Width: 70, guest: true}, {Label: "name", Title: "Name", minPixels: 84}}, more...)
+	return append([]Key{{Label: "id", Title: "Guest", guest: true}, {Label: "name", Title: "Name"}}, more...)
 }

@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -16,6 +17,8 @@ func guestsAndNodes() Dashboard {
 		Variables: []Variable{
 			nodeMenu(),
 			guestMenu(`pve_guest_info{CLUSTER, node=~"$node"}`),
+			topCPUVariable(),
+			topMemoryVariable(),
 		},
 		Rows: []Row{
 			tileRow("Current state", guestTiles()...),
@@ -103,31 +106,28 @@ func guestTable() Panel {
 	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
 
 	return table("Guests", about,
-		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 60}, Key{Label: "cause", Title: "Why off", Texts: causeTexts, Width: 108}),
+		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests}, Key{Label: "cause", Title: "Why off", Texts: causeTexts}),
 		guestStateColumn(chosenGuests),
-		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true, pixels: 68},
-		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`), pixels: 52},
-		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory, pixels: 68},
-		Column{Title: "RAM", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes", pixels: 68},
+		Column{Title: "CPU", Expr: load(`pve_cpu_usage_ratio`), Unit: "percentunit", Bar: true},
+		Column{Title: "CPUs", Expr: setting(`pve_cpu_usage_limit`)},
+		Column{Title: "Memory", Expr: load(`pve_memory_usage_bytes / pve_memory_size_bytes`), Unit: "percentunit", Bar: true, colour: memory},
+		Column{Title: "RAM", Expr: setting(`pve_memory_size_bytes`), Unit: "bytes"},
 		Column{
-			Title: "Disk use", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
-			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true, pixels: 80,
+			Title: "Disk", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
+			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true,
 		},
-		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes", pixels: 76},
-		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s", whole: true, pixels: 76},
+		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},
+		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s", whole: true},
 		lastBackupColumn(chosenGuests),
 		Column{Expr: guestsWithNames},
 		Column{Expr: guestCauses},
-	).size(24, 14).none("unknown").descending("State").thenAscending("Guest")
+	).size(24, 14).none("unknown").descending("State").ascending("Guest")
 }
 
 // guestsWithNames has the labels node and name for each chosen guest. Proxmox VE forgets the names on a lost node after 5 minutes, so
 // those of quorate_guest_lost_info win.
 const guestsWithNames = `topk by (cluster, id) (1, max by (cluster, id, node, name) ((` + chosenGuests + `
   or 2 * quorate_guest_lost_info{CLUSTER, node=~"$node", id=~"$guest", name!=""})` + unlessOutvoted + `))`
-
-// statePixels is the width of the longest of downWords.
-const statePixels = 156
 
 // guestStateColumn has the state of each guest in a selector of pve_guest_info. The guests that need attention have the highest numbers.
 func guestStateColumn(guests string) Column {
@@ -145,15 +145,19 @@ or max by (cluster, id) ((9 * ` + guestsWithActivity(pve.Faulted) + `
 or 3 * group by (cluster, id) (` + guests + `)`
 
 	words := []Word{{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "paused", grey, ""}, {3, "unknown", purple, ""}}
-	return Column{Title: "State", Expr: states, Words: append(words, downWords()...), pixels: statePixels}
+	return Column{Title: "State", Expr: states, Words: append(words, downWords()...)}
 }
 
-// lastBackupColumn has the last good backup of each guest in a selector of pve_guest_info. It keeps those of a lost node for a day.
+// noBackup stands for the age of a backup that is not known. It is higher than each real age, so that these guests come first.
+const noBackup = 1_000_000_000
+
+// lastBackupColumn has the age of the last good backup of each guest in a selector of pve_guest_info. It keeps those of a lost node for a day.
 func lastBackupColumn(guests string) Column {
 	return Column{
-		Title: "Last backup", Unit: "dateTimeFromNow", Words: []Word{{0, "none known", purple, ""}}, Plain: true, pixels: 116,
-		Expr: `1000 * max by (cluster, id) (last_over_time(quorate_guest_backup_timestamp_seconds[1d]) or 0 * pve_guest_info)
-and on (cluster, id) ` + guests,
+		Title: "Last backup", Unit: "s", Words: []Word{{noBackup, "none known", purple, ""}}, Plain: true, whole: true,
+		Expr: fmt.Sprintf(`(time() - max by (cluster, id) (last_over_time(quorate_guest_backup_timestamp_seconds[1d]))
+  or %d * group by (cluster, id) (pve_guest_info))
+and on (cluster, id) %s`, noBackup, guests),
 	}
 }
 
@@ -187,15 +191,18 @@ func withoutBackupTable() Panel {
 	return table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.", guestKeys(),
 		Column{Expr: `group by (cluster, id, name) (` + notBackedUp + `)`},
 	).orAllClear("All guests are in a backup job", allAnswer(`pve_cluster_quorum == 1`)+noneIsMissing).
-		none("unknown").runbooks("GuestNotBackedUp", "GuestBackupOld")
+		none("unknown").ascending("Guest").runbooks("GuestNotBackedUp", "GuestBackupOld")
 }
 
 func replicationTable() Panel {
 	job := func(expr string) string { return `max by (cluster, id) (` + expr + `)` }
 	return table("Replication", "Jobs that copy local disks to another node. After a failover, the changes since the last copy are lost.",
-		[]Key{{Label: "id", Title: "Job", Width: 70}, {Label: "guest", Title: "Guest", guest: true}, {Label: "source", Title: "From", Width: 70}, {Label: "target", Title: "To", Width: 70}},
+		[]Key{
+			{Label: "id", Title: "Job", example: "1000-0"}, {Label: "guest", Title: "Guest", guest: true},
+			{Label: "source", Title: "From", isLast: true}, {Label: "target", Title: "To", isLast: true},
+		},
 		Column{Title: "Age", Expr: job(`time() - (pve_replication_last_sync_timestamp_seconds{CLUSTER} > 0)`), Unit: "s"},
 		Column{Title: "Failures", Expr: job(`pve_replication_failed_syncs{CLUSTER}`), Steps: []Step{from(2, orange, "ReplicationFailed")}},
 		Column{Expr: `max by (cluster, id, guest, source, target) (pve_replication_info{CLUSTER})`},
-	).size(12, 8).shows(WithReplication)
+	).size(12, 8).descending("Failures").descending("Age").shows(WithReplication)
 }

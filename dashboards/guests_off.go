@@ -77,11 +77,11 @@ func reportedOffTile() Panel {
 // reportedOffTable lists the guests that do not run. Unlike guestsOffTable it needs no rules, and so has only what an exporter reports now.
 func reportedOffTable() Panel {
 	return table("Guests that are down", "Guests that should run and do not, with and without HA. "+aboutDownWords,
-		guestKeys(Key{Label: "node", Title: "Node", Width: 70}),
-		Column{Title: "State", Expr: reportedOffStates, Words: downWords(), pixels: statePixels},
+		guestKeys(Key{Label: "node", Title: "Node"}),
+		Column{Title: "State", Expr: reportedOffStates, Words: downWords()},
 	).
 		orNote("No guests are listed", allAnswer(knowsItsGuests)+` unless on (cluster) `+allGuests). // also if the token lacks VM.Audit
 		orAllClear("All guests run", allAnswer(knowsItsGuests)+unlessAGuestMayHang+unlessAGuestRests).
 		orAllClear("No guest is down; some are stopped or paused", allAnswer(knowsItsGuests)+unlessAGuestMayHang).
-		none("unknown: guests may hang, a node is not read, or an exporter is too old").descending("State").thenAscending("Guest").shows(WhileAlerting)
+		none("unknown: guests may hang, a node is not read, or an exporter is too old").descending("State").ascending("Guest").shows(WhileAlerting)
 }

@@ -1,6 +1,10 @@
 package dashboards
 
-import "github.com/quorate/quorate/internal/pve"
+import (
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+)
 
 // ha returns the page about the HA manager: what it would do if a node failed now, and what it has done.
 func ha() Dashboard {
@@ -10,26 +14,24 @@ func ha() Dashboard {
 		First:    "Guests",
 		Variables: []Variable{
 			guestMenu(`pve_ha_service_node_info{CLUSTER}`),
+			haBarsVariable(),
 		},
 		Rows: []Row{
 			tileRow("Current state", sized(4, 3, haTiles()...)...),
 			{Title: "Nodes and offline guests", Panels: []Panel{
 				timeline("Nodes", "HA state of each node. The HA manager starts to fence an offline node after 60 s.",
-					haNodes, "{{node}}", haNodeWords()...).size(12, 5).runbooks("HAMaintenanceLeftOn"),
-				reportedOffTable().size(12, 5),
+					haNodes, "{{node}}", haNodeWords()...).size(5, twentyBars).runbooks("HAMaintenanceLeftOn"),
+				haGuestTimeline().size(7, twentyBars),
+				reportedOffTable().size(12, twentyBars),
 			}},
-			{Title: "Forecast and history of each HA guest", Panels: []Panel{
-				forecastTable().size(14, 9),
-				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.", haHistory(), guestLegend, haWords()...).
-					size(10, 9).atMostPoints(guestPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
-			}},
+			{Title: "Forecast", Panels: []Panel{forecastTable().size(24, 8)}},
 			tileRow("Selected time range", haRangeTiles()...),
 			{Title: "HA guests", Panels: []Panel{haTable().size(24, 9)}},
 			{Title: "History", Collapsed: true, Panels: []Panel{
 				graph("Fenced nodes and failovers", "Fenced nodes, guests that HA restarted on another node, and failovers that failed.", "none",
-					coloured(yellow, haEventsPerStep("pve_ha_fence_total", "cluster"), "fenced nodes {{cluster}}"),
-					coloured(blue, haEventsPerStep("pve_ha_failover_total", "cluster"), "failovers {{cluster}}"),
-					coloured(orange, haEventsPerStep("pve_ha_failover_failed_total", "cluster"), "failed {{cluster}}")).
+					coloured(yellow, haEventsPerStep("pve_ha_fence_total"), "fenced nodes {{cluster}}"),
+					coloured(blue, haEventsPerStep("pve_ha_failover_total"), "failovers {{cluster}}"),
+					coloured(orange, haEventsPerStep("pve_ha_failover_failed_total"), "failed {{cluster}}")).
 					bars().size(24, 8).runbooks("HAFenceNotConfirmed", "HAFailoverFailed"),
 			}},
 			failoverTimeRow(),
@@ -48,45 +50,76 @@ const haNodes = `max by (cluster, node) (label_replace((
 
 // haFaults has series for each HA guest that neither works nor is stopped. The highest value is its state, which haWords translates. HA's
 // own state is not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. Without
-// a master, HA has no node for a guest. read is current or highest. Each line filters before it calculates, which makes a timeline cheap.
-func haFaults(read func(selector string) string) string {
+// a master, HA has no node for a guest. guests has the label matchers, and read is current or highest.
+func haFaults(guests string, read func(selector string) string) string {
+	nodeInfo := `pve_ha_service_node_info{` + guests + `}`
 	return `
-  6 * (` + read(`pve_ha_state{CLUSTER, state="error"}`) + ` > 0)
-  or 5 * ` + read(`quorate_ha_failover_failed{CLUSTER}`) + `
-  or 3 * clamp_max(` + read(`quorate_ha_condition_seconds{CLUSTER, condition="lost"}`) + ` > 0, 1)
-  or 4 * (pve_ha_state{CLUSTER, state="freeze"} > 0)
-  or 2 * (pve_ha_state{CLUSTER, state=~"migrate|relocate"} > 0)
-  or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 + (pve_up{CLUSTER} == 0)
-    or 5 * (pve_ha_service_node_info{CLUSTER} and on (cluster, id) (` + haltedVMs + `))
-    or 3 * ((pve_ha_service_node_info or pve_guest_info unless on (cluster, instance) pve_ha_service_node_info)` + onOfflineNodes + `)
-  )` + ifHAShouldRun + `
+  6 * (` + read(`pve_ha_state{`+guests+`, state="error"}`) + ` > 0)
+  or 5 * ` + read(`quorate_ha_failover_failed{`+guests+`}`) + `
+  or 3 * clamp_max(` + read(`quorate_ha_condition_seconds{`+guests+`, condition="lost"}`) + ` > 0, 1)
+  or 4 * (pve_ha_state{` + guests + `, state="freeze"} > 0)
+  or 2 * (pve_ha_state{` + guests + `, state=~"migrate|relocate"} > 0)
+  or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 + (pve_up{` + guests + `} == 0)
+    or 5 * (` + nodeInfo + ` and on (cluster, id) (` + haltedVMs + `))
+    or 3 * ((` + nodeInfo + ` or pve_guest_info{` + guests + `} unless on (cluster, instance) ` + nodeInfo + `)` + onOfflineNodes + `)
+  )` + ifHAShouldRun(guests) + `
 `
 }
 
 // ifHAShouldRun keeps the guests that HA is asked to run.
-const ifHAShouldRun = ` and on (cluster, instance, id) pve_ha_requested_state{state="started"} == 1`
+func ifHAShouldRun(guests string) string {
+	return ` and on (cluster, instance, id) pve_ha_requested_state{` + guests + `, state="started"} == 1`
+}
 
 // haRunning has 1 for each HA guest that runs. It is OK unless haFaults has it too.
-const haRunning = `pve_up{CLUSTER} == 1` + ifHAShouldRun
+func haRunning(guests string) string { return `pve_up{` + guests + `} == 1` + ifHAShouldRun(guests) }
 
 // onOfflineNodes keeps the guests whose node is offline. HA itself notices the loss of its master only after two minutes.
 const onOfflineNodes = ` and on (cluster, instance, node) label_replace(pve_up{CLUSTER, id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`
 
 // haStopped has 1 for each HA guest that is stopped.
-const haStopped = `(pve_ha_state{CLUSTER, state="stopped"} == 1)`
+func haStopped(guests string) string { return `(pve_ha_state{` + guests + `, state="stopped"} == 1)` }
 
-// haHistory has the worst state of each chosen guest in a step. It lists the guests that exist at the start or near the end of the time
-// range, so that their names are read only once. The last known name keeps the bar of a guest whose node is lost.
+// haBarsVariable has the chosen HA guests if there are at most twenty. Otherwise it has at most twenty with a fault: first those that have
+// one now, and then those that had one in the time range. For the past, it reads only metrics that exist around a fault.
+func haBarsVariable() Variable {
+	const chosen = `CLUSTER, id=~"$guest"`
+	const listed = `pve_ha_service_node_info{` + chosen + `}`
+	const haGuests = `group by (cluster, id) (` + listed + ` or ` + listed + ` offset $__range or pve_ha_requested_state{` + chosen + `, state="started"})`
+
+	now := []string{`pve_ha_state{` + chosen + `, state=~"error|freeze"} > 0`}
+	var past []string
+	for _, metric := range []string{"quorate_ha_condition_seconds", "quorate_guest_outage_info", "quorate_guest_down"} {
+		faults := metric + `{` + chosen + `, id!=""}`
+		now = append(now, faults+` > 0`)
+		past = append(past, `max_over_time(`+faults+`[$__range]) > 0`)
+	}
+
+	return preselection(haBars, `topk(20, `+haGuests+` * (2 * group by (cluster, id) (`+strings.Join(now, " or ")+`)
+  or group by (cluster, id) (`+strings.Join(past, " or ")+`)))
+or `+haGuests+` and on (cluster) count by (cluster) (`+haGuests+`) <= 20`)
+}
+
+// haHistory has the worst state of each guest of haBarsVariable in a step. It lists the guests that exist at the start or near the end of the
+// time range, so that their names are read only once. The last known name keeps the bar of a guest whose node is lost.
 func haHistory() string {
-	const names = `group by (cluster, id, name) (topk by (cluster, id) (1,
-  3 * last_over_time(pve_guest_info{CLUSTER, id=~"$guest", name!=""}[1h:1m] @ end()) or 2 * pve_guest_info{CLUSTER, id=~"$guest"} @ end()
-  or pve_guest_info{CLUSTER, id=~"$guest"} @ start()))`
+	guests := preselected(haBars)
+	names := `group by (cluster, id, name) (topk by (cluster, id) (1,
+  3 * last_over_time(pve_guest_info{` + guests + `, name!=""}[1h:1m] @ end()) or 2 * pve_guest_info{` + guests + `} @ end()
+  or pve_guest_info{` + guests + `} @ start()))`
 
-	return `max by (cluster, id) ((` + haFaults(highest) + `  or ` + haStopped + `
+	return `max by (cluster, id) ((` + haFaults(guests, highest) + `  or ` + haStopped(guests) + `
 )` + quorumInStep + `)
 * on (cluster, id) group_left (name) ` + names + `
 or 0 * ` + names + `
-and on (cluster, id) (` + haRunning + quorumInStep + `)`
+and on (cluster, id) (` + haRunning(guests) + quorumInStep + `)`
+}
+
+func haGuestTimeline() Panel {
+	const about = "HA state of each guest. A gap means that the cluster had no quorum. " +
+		"With more than 20 HA guests, it has at most 20 that had a fault in the time range. Choose others in the menu."
+	return timeline("Guests", about, haHistory(), guestLegend, haWords()...).
+		none("no guest with a fault, or no HA data").atMostPoints(guestPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode")
 }
 
 func worstHAGuestTile(title string) Panel {
@@ -101,7 +134,7 @@ func worstHAGuestTile(title string) Panel {
 	words := haWords()
 	words[1] = Word{1, "unknown", purple, ""}
 
-	return tile(title, about, `max by (cluster) ((`+haFaults(current)+`  or 0 * (`+haStopped+` or `+haRunning+`)
+	return tile(title, about, `max by (cluster) ((`+haFaults("CLUSTER", current)+`  or 0 * (`+haStopped("CLUSTER")+` or `+haRunning("CLUSTER")+`)
   or `+tooOld+`
   or `+unread+`
 )`+withQuorum+`)`).words(words...).none("no HA data")
@@ -171,8 +204,10 @@ func haTable() Panel {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"}` + withQuorum + `)`
 	}
 	return table("HA guests", "State and settings of each guest, as the HA manager has them. It shows the guest of an offline node as started until the node is fenced.",
-		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests, Width: 90}, Key{Label: "requested", Title: "Requested", Width: 100},
-			Key{Label: "state", Title: "State", Width: 130, Colours: map[string]string{"error": red, "fence": orange, "recovery": orange}}),
+		guestKeys(
+			Key{Label: "state", Title: "State", values: []string{"started", "request_start_balance"}, Colours: map[string]string{"error": red, "fence": orange, "recovery": orange}},
+			Key{Label: "node", Title: "Node", Link: uidGuests}, Key{Label: "requested", Title: "Requested"},
+		),
 		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, state) (pve_ha_state{CLUSTER, id=~"$guest", id!~"node/.+"} == 1` + withQuorum + `))`},
 		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, node) (pve_ha_service_node_info{CLUSTER, id=~"$guest"}` + withQuorum + `))`},
 		Column{Expr: guest("pve_ha_service_node_info") + named},
@@ -180,5 +215,5 @@ func haTable() Panel {
 		Column{Title: "Failed starts", Expr: guest("pve_ha_service_failed_starts")},
 		Column{Title: "Max. restarts", Expr: guest("pve_ha_service_max_restart")},
 		Column{Title: "Max. relocations", Expr: guest("pve_ha_service_max_relocate")},
-	).none("no HA data").ascending("State")
+	).none("no HA data").ascending("State").descending("Failed starts").ascending("Guest")
 }

@@ -12,25 +12,26 @@ func diskTable() Panel {
 	withAlert := func(faults string) string {
 		return disk(`info{CLUSTER, node=~"$node"} and on (cluster, node, model, serial) (` + faults + `)`)
 	}
-	excused := `6 * ` + withAlert(`quorate_disk_failing == 1 and on (cluster, node, model, serial) quorate_alert_value{alert="DiskFailing"} == 0`)
+	excused := `-1 * ` + withAlert(`quorate_disk_failing == 1 and on (cluster, node, model, serial) quorate_alert_value{alert="DiskFailing"} == 0`)
 	wornOut := `5 * ` + withAlert(pastLimit("DiskWearOut"))
 	states := excused + "\nor " + failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + "\nor " + wornOut +
 		"\nor " + failing + ` or ` + state("3", "no_data")
 
 	return table("Disks", "Disks of each node, also those that are lost or have no health data. With only a token, it has the state and the wear.",
 		[]Key{
-			{Label: "node", Title: "Node", Width: 90}, {Label: "device", Title: "Disk", Width: 80}, {Label: "use", Title: "Used for"},
-			{Label: "model", Title: "Model"}, {Label: "serial", Title: "Serial"},
+			{Label: "node", Title: "Node"}, {Label: "device", Title: "Disk"}, {Label: "use", Title: "Used for", example: "osd.100"},
+			{Label: "model", Title: "Model", example: "SAMSUNG MZQL23T8HCLS-00A07"}, {Label: "serial", Title: "Serial", example: "PHYF000000003P8EGN"},
 		},
 		Column{Title: "State", Expr: states, Words: []Word{
 			{0, "OK", green, ""}, {1, "failing", orange, "DiskFailing"}, {2, "lost", orange, "DiskLost"}, {3, "no health data", orange, "DiskHealthUnknown"},
-			{4, "I/O errors", orange, "DiskErrors"}, {5, "worn out", orange, "DiskWearOut"}, {6, "fails, as usual", transparent, ""},
+			{4, "I/O errors", orange, "DiskErrors"}, {5, "worn out", orange, "DiskWearOut"}, {-1, "fails, as usual", transparent, ""},
 		}},
 		Column{Title: "Wear", Expr: disk(`wear_ratio{CLUSTER, node=~"$node"}`), Unit: "percentunit"},
 		Column{Title: "Errors", Expr: disk(`errors{CLUSTER, node=~"$node", type="media"}`), Steps: []Step{from(50, orange, "DiskDamaged")}},
 		Column{Title: "Temperature", Expr: disk(`temperature_celsius{CLUSTER, node=~"$node"}`), Unit: "celsius"},
 		Column{Expr: `max by (cluster, node, device, serial, use, model) (quorate_disk_state{CLUSTER, node=~"$node"} or quorate_disk_info{CLUSTER, node=~"$node"})`},
-	).size(24, 8).runbooks("DiskErrors", "DiskHot", "DiskSpareLow", "DisksNotRead", "RootFileSystemFailed").shows(WithHardware)
+	).size(24, 8).descending("State").descending("Errors").descending("Wear").
+		runbooks("DiskErrors", "DiskHot", "DiskSpareLow", "DisksNotRead", "RootFileSystemFailed").shows(WithHardware)
 }
 
 func zfsPoolTable() Panel {
@@ -39,7 +40,7 @@ func zfsPoolTable() Panel {
 	}
 	states := state("3", `state=~"suspended|faulted|unavail"`) + ` or ` + state("2", `state!="online"`) + ` or ` + state("1", `state="online"`)
 	return table("ZFS pools", "Imported ZFS pools of each node. With only a token, it has their state.",
-		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
+		[]Key{{Label: "node", Title: "Node"}, {Label: "pool", Title: "Pool"}},
 		Column{Title: "State", Expr: states, Words: []Word{
 			{1, "online", green, ""}, {2, "degraded", orange, "ZFSPoolDegraded"}, {3, "not available", red, "ZFSPoolUnavailable"},
 		}},
@@ -49,7 +50,7 @@ func zfsPoolTable() Panel {
 			Steps: []Step{from(1, orange, "ZFSPoolErrors")},
 		},
 		poolSpaceColumn("quorate_zfs_pool_state"),
-	).size(12, 6).shows(WithHardware)
+	).size(12, fiveRows).descending("State").descending("Space").descending("Errors").ascending("Node").shows(WithHardware)
 }
 
 // poolSpaceColumn shows whether the pools that have this metric are full.
@@ -67,11 +68,11 @@ func mdArrayTable() Panel {
 	}
 	states := state("4", "failed") + ` or ` + state("3", "degraded") + ` or ` + state("2", "building") + ` or ` + state("1", "online")
 	return table("RAID arrays", "Active Linux software RAIDs (md) of each node.",
-		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Array"}},
+		[]Key{{Label: "node", Title: "Node"}, {Label: "pool", Title: "Array"}},
 		Column{Title: "State", Expr: states, Words: []Word{
 			{1, "online", green, ""}, {2, "building", green, ""}, {3, "degraded", orange, "RAIDArrayDegraded"}, {4, "failed", red, "RAIDArrayFailed"},
 		}},
-	).size(24, 5).shows(WithHardware)
+	).size(24, fiveRows).descending("State").ascending("Node").shows(WithHardware)
 }
 
 func thinPoolTable() Panel {
@@ -82,11 +83,11 @@ func thinPoolTable() Panel {
 		return `group by (cluster, node, pool) (` + pastLimit(alert) + ` and on (cluster, node, pool) ` + pool("metadata_ratio") + `)`
 	}
 	return table("Thin pools", "LVM thin pools of each node. Their metadata can be full while there is space for data. With only a token, it has the metadata.",
-		[]Key{{Label: "node", Title: "Node", Width: 90}, {Label: "pool", Title: "Pool"}},
+		[]Key{{Label: "node", Title: "Node"}, {Label: "pool", Title: "Pool"}},
 		Column{Title: "State", Expr: pool("failed"), Words: []Word{{0, "OK", green, ""}, {1, "failed", red, "ThinPoolMetadataFull"}}},
 		poolSpaceColumn("quorate_thin_pool_failed"),
 		Column{Title: "Metadata", Expr: pool("metadata_ratio"), Unit: "percentunit"},
 		limitColumn(`2 * `+past("ThinPoolMetadataFull")+"\nor "+past("ThinPoolMetadataNearFull"), pool("metadata_ratio"),
 			Word{1, "near", orange, "ThinPoolMetadataNearFull"}, Word{2, "full", red, "ThinPoolMetadataFull"}),
-	).size(12, 6).shows(WithHardware)
+	).size(12, fiveRows).descending("State").descending("Space").descending("Limit").ascending("Node").shows(WithHardware)
 }

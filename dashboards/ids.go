@@ -105,7 +105,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			26: {Graph, "Highest load of a node"},
 			27: {Table, "Guests: down first, then the busiest"},
 			28: {Graph, "Guest IOPS"},
-			29: {rowKind, "Past alerts, and backups"},
+			29: {rowKind, "Past alerts"},
 		},
 		uidQuorum: {
 			1:  {rowKind, "Current state"},
@@ -202,7 +202,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			17: {Timeline, "Nodes"},
 			18: {rowKind, "HA guests"},
 			19: {Table, "HA guests"},
-			20: {rowKind, "Forecast and history of each HA guest"},
+			20: {rowKind, "Forecast"},
 			21: {Table, "If its node fails"},
 			22: {rowKind, "Failovers"},
 			23: {Graph, "Duration of failovers"},

@@ -27,7 +27,6 @@ func TestSavedLinksOpenTheSamePanelsAsInTheRelease(t *testing.T) {
 		"table Problems in this time range", "table Alerts of this time range and the day before",
 		"row Causes, forecasts and past problems", "row Causes and forecasts",
 		"row Disks and temperatures", "row Disks and pools",
-		"20 row Forecast", "20 row Forecast and history of each HA guest",
 	)
 
 	var have []string

@@ -25,5 +25,5 @@ func pastLimit(alert string) string {
 // limitColumn shows which limit each row has passed. faults has 1 for a warning and 2 for a critical alert, and measured has each row
 // with a value. Both have only the labels of the table. No row is green, because the last value of a lost node can be old.
 func limitColumn(faults, measured string, words ...Word) Column {
-	return Column{Title: "Limit", Expr: faults + "\nor 0 * (" + measured + ")", Words: append([]Word{{0, "below", transparent, ""}}, words...), pixels: 62}
+	return Column{Title: "Limit", Expr: faults + "\nor 0 * (" + measured + ")", Words: append([]Word{{0, "below", transparent, ""}}, words...)}
 }

@@ -57,7 +57,7 @@ type drawn struct {
 	GridPos         struct{ X, Y, W, H int }
 	Links           []link
 	Options         map[string]any
-	Transformations []struct{ ID string }
+	Transformations []transformation
 	FieldConfig     struct {
 		Defaults struct {
 			Unit, NoValue string
@@ -72,6 +72,14 @@ type drawn struct {
 		RefID, Expr, LegendFormat string
 		Instant, Range            bool
 		Datasource                *struct{ UID string }
+	}
+}
+
+type transformation struct {
+	ID      string
+	Options struct {
+		IndexByName  map[string]int
+		RenameByName map[string]string
 	}
 }
 
@@ -170,6 +178,11 @@ func TestPagesPassTheLintersRules(t *testing.T) {
 				case v.Name == "job", v.Name == "main_job":
 					if i > 2 || v.Refresh != 2 || !v.IncludeAll || v.AllValue != "" {
 						t.Errorf("variable %s: %+v; it must come before those that use it, and All must not match other exporters", v.Name, v)
+					}
+					continue
+				case v.Name == topCPU, v.Name == topMemory, v.Name == haBars:
+					if q, _ := v.Query.(string); !queryResult.MatchString(q) || v.Refresh != 2 || !v.Multi || !v.IncludeAll || v.AllValue != "" {
+						t.Errorf("variable %s: %+v; it must follow the time range, and All must match only its guests", v.Name, v)
 					}
 					continue
 				case (i == 1 || p.Templating.List[i-1].Name == "main_job") && v.Name != "cluster":

@@ -55,8 +55,9 @@ func TestTimelinesHaveTheColoursOfTheirWords(t *testing.T) {
 
 // For an empty result, a timeline gets a frame without fields, and shows an error in place of its text for no data.
 func TestTimelinesDropEmptyFrames(t *testing.T) {
+	dropsEmptyFrames := func(step transformation) bool { return step.ID == "filterFieldsByName" }
 	eachDrawn(t, func(where string, d drawn) {
-		if d.Type == string(Timeline) && !slices.Contains(d.Transformations, struct{ ID string }{"filterFieldsByName"}) {
+		if d.Type == string(Timeline) && !slices.ContainsFunc(d.Transformations, dropsEmptyFrames) {
 			t.Errorf("%s has the transformations %v", where, d.Transformations)
 		}
 	})
@@ -150,13 +151,13 @@ func TestFewMarksLieOverTheData(t *testing.T) {
 }
 
 // Beside a title stand the sign of the description and, of a panel with links, another one.
-func TestTitlesOfTilesAreReadOnSmallScreens(t *testing.T) {
+func TestTitlesOfPanelsAreReadOnSmallScreens(t *testing.T) {
 	eachDrawn(t, func(where string, d drawn) {
 		room := d.pixels() - 16 - 34
 		if len(d.Links) > 0 {
 			room -= 34
 		}
-		if d.Type == string(Tile) && len(d.Title)*8 > room {
+		if textPixels(d.Title) > room {
 			t.Errorf("%s: %d characters in %d pixels", where, len(d.Title), room)
 		}
 	})
@@ -263,13 +264,13 @@ func TestNoTimeIsTheDifferenceOfTwoStamps(t *testing.T) {
 	}
 }
 
-// Open rows have no empty halves: what is there only sometimes is a tile, a low table, or in a row to open. The page about
+// Open rows have no empty halves: what is there only sometimes is a tile, a table with an all-clear, or in a row to open. The page about
 // migrations has nothing else.
 func TestWhatIsRarelyThereIsOutOfTheWay(t *testing.T) {
 	for _, d := range All() {
 		for _, r := range d.Rows {
 			for _, p := range r.Panels {
-				small := p.Kind == Tile || p.Kind == Table && (p.Height <= 5 || d.UID == uidCluster)
+				small := p.Kind == Tile || p.Kind == Table && (p.allClears != nil || d.UID == uidCluster)
 				if !r.Collapsed && p.Shows != Always && !small && d.UID != uidMigration {
 					t.Errorf("%s: %s shows something only %s", d.UID, p.Title, p.Shows)
 				}

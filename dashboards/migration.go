@@ -12,14 +12,14 @@ func migration() Dashboard {
 		Rows: []Row{
 			tileRow("Current state", migrationTiles()...),
 			{Title: "Running and finished migrations", Panels: []Panel{
-				runningTable().size(24, 5),
-				finishedTable().size(24, 6),
+				runningTable().size(24, fiveRows),
+				finishedTable().size(24, fiveRows),
 				sentGraph(),
 				transferGraph(),
 			}},
 			tileRow("Selected time range", migrationRangeTiles()...),
 			{Title: "Changed memory", Collapsed: true, Panels: []Panel{convergenceGraph()}},
-			Row{Title: "Progress in QEMU", Panels: []Panel{qemuTable().size(24, 5), remainingMemoryGraph()}}.needsPackage(),
+			Row{Title: "Progress in QEMU", Panels: []Panel{qemuTable().size(24, fiveRows), remainingMemoryGraph()}}.needsPackage(),
 		},
 	}
 }
@@ -113,7 +113,7 @@ or on (cluster) 0 * group by (cluster) (quorate_guest_tasks_running{CLUSTER}) un
 
 // runningKeys returns the keys of a table of running migrations, and then the further ones.
 func runningKeys(more ...Key) []Key {
-	return append([]Key{{Label: "vmid", Title: "Guest", Width: 80, guest: true}, {Label: "name", Title: "Name"}}, more...)
+	return append([]Key{{Label: "vmid", Title: "Guest", guest: true}, {Label: "name", Title: "Name"}}, more...)
 }
 
 // vmNames returns a hidden column that adds the names to the VMs that an expression has.
@@ -142,8 +142,8 @@ func runningTable() Panel {
 	either := func(ofQEMU, ofLog string) string { return ofVM(ofQEMU + chosenVMs + ` or ` + ofLog + chosenVMs) }
 
 	return table("Running now", about,
-		runningKeys(Key{Label: "node", Title: "From", Link: uidGuests, Width: 80}, Key{Label: "target", Title: "To", Width: 80}),
-		Column{Title: "State", Expr: states, pixels: 135, Words: []Word{
+		runningKeys(Key{Label: "node", Title: "From", Link: uidGuests}, Key{Label: "target", Title: "To"}),
+		Column{Title: "State", Expr: states, Words: []Word{
 			{0, "no progress", orange, "MigrationNotConverging"}, {1, "converging", green, ""}, {2, "likely to finish", blue, ""},
 			{3, "sends memory", blue, ""}, {4, "disks, start or end", blue, ""}, {5, "target waits", purple, ""}, unknownWord(),
 		}},
@@ -170,5 +170,5 @@ func qemuTable() Panel {
 		Column{Title: "Downtime if now", Expr: afterFirstPass("qemu_migration_expected_downtime_seconds"), Unit: "s"},
 		Column{Title: "Throttle", Expr: ofVM(`qemu_migration_cpu_throttle_ratio` + chosenVMs + ` or 0 * ` + active), Unit: "percentunit"},
 		vmNames(active),
-	).none("no running migration reported").shows(WhileMigrating)
+	).none("no running migration reported").descending("Downtime if now").shows(WhileMigrating)
 }

@@ -24,7 +24,7 @@ func finished(metric, matchers string) string {
 }
 
 func finishedTable() Panel {
-	const about = "Migrations that ended in the selected time range. Pause: how long a VM did not run; a container has none. " +
+	const about = "Migrations that ended in the selected time range, those that failed first. Pause: how long a VM did not run; a container has none. " +
 		"It is the downtime in the task log, plus the wait for the resume on the target. " +
 		"That wait is missing with only a token, if the target did not measure it, or if the VM soon moved on: then zoom in."
 	const chosen = `vmid=~"$vmid", result!="running"`
@@ -34,13 +34,17 @@ func finishedTable() Panel {
 	long := []Step{from(2.5, orange, "MigrationLongPause")}
 
 	return table("Finished migrations", about,
-		guestKeys(Key{Label: "task"}, Key{Label: "node", Title: "From", Link: uidGuests, Width: 100}, Key{Label: "target", Title: "To", Width: 100},
-			Key{Label: "result", Title: "Result", Width: 100, Colours: map[string]string{"failed": orange}}),
+		[]Key{
+			{Label: "id", Title: "Guest", guest: true},
+			{Label: "result", Title: "Result", values: []string{"failed", "completed", "cancelled"}, Colours: map[string]string{"failed": orange}},
+			{Label: "name", Title: "Name"}, {Label: "task"}, {Label: "node", Title: "From", Link: uidGuests}, {Label: "target", Title: "To"},
+		},
 		Column{Title: "Started", Expr: `1000 * max by (cluster, id, task, node, target, result) (` + starts + `)`, Unit: "time:MM-DD HH:mm:ss"},
 		Column{Title: "Duration", Expr: ofTask(finished("quorate_migration_duration_seconds", chosen)), Unit: "s"},
 		Column{Title: "Pause, at least", Expr: pauses, Unit: "s", Steps: long},
 		Column{Expr: `group by (cluster, id, task) (` + starts + `)` + named},
-	).none("no migration reported in this time range").descending("Started").atMostPoints(pausePoints).runbooks("HAMigrationFailed", "MigrationLongPause").shows(AfterMigration)
+	).none("no migration reported in this time range").descending("Result").descending("Started").
+		atMostPoints(pausePoints).runbooks("HAMigrationFailed", "MigrationLongPause").shows(AfterMigration)
 }
 
 // migrationRangeTiles summarize the migrations in the dashboard's time range. They have no colours, because a past event is no current

@@ -1,7 +1,6 @@
 package dashboards
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/rulegen"
@@ -73,17 +72,20 @@ type Panel struct {
 	Points  bool     // of a graph: draws points without lines, for measurements of single events
 	Bars    bool     // of a graph: draws bars, for numbers of events
 	Name    bool     // of a tile: shows the legend instead of the value
-	Sort    string   // of a table: title of the column by which it is sorted
-	Newest  bool     // of a table: the highest value comes first
 
-	secondSort string    // of a table: title of the column that orders rows with equal values of Sort
-	secondDesc bool      // of a table: the highest value of that column comes first
+	order      []sorting // of a table: each entry orders the rows that are equal in those before it
 	allClears  []summary // of a table: the rows of orAllClear and orNote
 	maxPoints  int       // the most steps into which Grafana divides the time range; with 0, there is one for each pixel
 	hasTotal   bool      // of a tile: the second query is shown beside the first, as in "2 of 6"
 	decimals   int       // the digits after the point; with 0, Grafana shows three significant digits
 	hidesZeros bool      // of a graph: the queries after the first are areas without a line
 	signed     bool      // of a graph: values can be below zero
+}
+
+// A sorting orders the rows of a table by the column with a title.
+type sorting struct {
+	column       string
+	isDescending bool
 }
 
 // A Query is a PromQL expression. In it, CLUSTER stands for the label matcher of the clusters that the user has chosen.
@@ -115,44 +117,12 @@ type Key struct {
 	Runbook      bool                     // the label is the name of an alert, and a click opens its runbook
 	Texts        func() map[string]string // shown in place of the values; may be nil
 	Colours      map[string]string        // of the cell, by value; may be nil
-	Width        int                      // in pixels; with 0, the column gets the space that the others leave
 
-	guest     bool   // the label is the ID of a guest, which is shown as vm:100
-	mayBeCut  bool   // the column may be narrower than the longest of Texts
-	minPixels int    // the least width of a column without Width; with 0, it follows from Texts
-	isLast    bool   // the column follows those of the values
-	words     []Word // texts and their colours, for a label that is a number
-}
-
-// cellPadding is the sum of the space left and right of the text in a table's cell, in pixels.
-const cellPadding = 16
-
-// minWidth returns the width in pixels that the longest of the key's texts needs.
-func (k Key) minWidth() int {
-	const (
-		minCharacters      = 12
-		minCutCharacters   = 20 // of a sentence
-		pixelsPerCharacter = 7
-	)
-	if k.minPixels > 0 {
-		return k.minPixels
-	}
-
-	longest := minCharacters
-	switch {
-	case k.mayBeCut:
-		longest = minCutCharacters
-	case k.Texts != nil:
-		for _, text := range k.Texts() {
-			longest = max(longest, len(text))
-		}
-	}
-	return pixelsPerCharacter*longest + cellPadding
-}
-
-// isName reports whether the label is the name of an object, which is short.
-func (k Key) isName() bool {
-	return slices.Contains([]string{"name", "node", "hostname", "instance", "storage", "pool", "place"}, k.Label)
+	guest   bool     // the label is the ID of a guest, which is shown as vm:100
+	values  []string // all texts that the column can show, if they are few and short
+	example string   // a long text that must fit, for a label that is no name
+	isLast  bool     // the column follows those of the values
+	words   []Word   // texts and their colours, for a label that is a number
 }
 
 // A Column shows the values of one query in a table.
@@ -166,40 +136,7 @@ type Column struct {
 	Plain bool // the colours of Words are those of the text, not of the cell
 
 	whole  bool   // shown without decimals
-	pixels int    // the least width; with 0, it follows from the title and the longest value
 	colour string // of a bar without Steps; if empty, it is that of CPU load
-}
-
-// width returns the width in pixels that the column needs for its title and its longest value.
-func (c Column) width() int {
-	const (
-		barPixels          = 90
-		minPixels          = 70
-		pixelsPerCharacter = 8
-		durationCharacters = 10
-	)
-	if c.pixels > 0 {
-		return c.pixels
-	}
-	if c.Bar {
-		return barPixels
-	}
-
-	longest := len(c.Title)
-	for _, w := range c.Words {
-		longest = max(longest, len(w.Text))
-	}
-	switch {
-	case c.Unit == "s", c.Unit == "bytes", c.Unit == "Bps":
-		longest = max(longest, len("12.3 mins"))
-	case c.Unit == "dtdurations":
-		longest = max(longest, durationCharacters)
-	case strings.HasPrefix(c.Unit, "time:"): // a format such as MM-DD follows, which is as long as the text
-		longest = max(longest, len(c.Unit)-len("time:"))
-	case c.Unit == "dateTimeFromNow":
-		longest = max(longest, len("a few seconds ago"))
-	}
-	return max(minPixels, pixelsPerCharacter*longest+cellPadding)
 }
 
 // When names the state of a cluster in which a panel has data. The tests check that it has data in that state.
@@ -256,7 +193,7 @@ func Annotations() []Annotation {
 	}
 
 	return []Annotation{
-		{Name: "Fenced nodes", Colour: yellow, Expr: haEventsPerStep("pve_ha_fence_total", "cluster, node") + ` > 0`, Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
+		{Name: "Fenced nodes", Colour: yellow, Expr: haEventMarks("pve_ha_fence_total"), Title: "{{node}} was fenced", Shows: AfterFailover, On: true},
 		{Name: "Critical problems", Colour: red, Expr: starts("critical"), Title: "{{alertname}}", Text: "{{where}}", Shows: WhilePaging, On: true},
 		{Name: "Failovers", Colour: blue, Expr: `count by (cluster) (` + failovers + `)`, Title: "HA restarts guests", Shows: WhileFailingOver},
 		{Name: "Warnings", Colour: orange, Expr: starts("warning"), Title: "{{alertname}}", Text: "{{where}}", Shows: WhileAlerting},

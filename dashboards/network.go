@@ -21,9 +21,9 @@ func networkRow() Row {
 		timeline("Networks of Ceph", "Nodes that had no working port in a network of Ceph, or reached no other node there.",
 			cephNetworkStates, "{{node}} {{network}}",
 			append(upWords("up", "DOWN", red, "CephNetworkDown"), Word{3, "only small packets", orange, "CephNetworkMTUWrong"})...).
-			none("no Ceph data").runbooks("CephNetworkOutage", "CephNetworkPartial", "CorosyncLinkSharesFault"),
+			size(12, twentyBars).none("no Ceph data").runbooks("CephNetworkOutage", "CephNetworkPartial", "CorosyncLinkSharesFault"),
 		timeline("Ports that were down", "Physical ports below the addresses of corosync, Ceph and migrations that had no carrier, or that their bond could not use.",
-			portStates, "{{node}} {{device}}", upWords("up", "down", orange, "NetworkPortDown")...).runbooks("NetworkPortMissing"),
+			portStates, "{{node}} {{device}}", upWords("up", "down", orange, "NetworkPortDown")...).size(12, twentyBars).runbooks("NetworkPortMissing"),
 		graph("Loss on the networks of Ceph", "Share of the full-size test packets of a node that were lost. An alert fires if it stays above the line.", "percentunit",
 			line(`max by (cluster, node, network) (rate(quorate_ceph_network_probes_lost_total{CLUSTER, node=~"$node"}[$__rate_interval])
   / (rate(quorate_ceph_network_probes_sent_total[$__rate_interval]) > 0))`, "{{node}} {{network}}")).
@@ -39,6 +39,6 @@ func networkRow() Row {
 			Column{Title: "Carrier changes", Unit: "none", Expr: `max by (cluster, node, device) (round(increase(node_network_carrier_changes_total{CLUSTER}[$__range]))` + onPorts + `)`},
 			Column{Title: "Errors", Unit: "none", Expr: `max by (cluster, node, device) (
 round(increase(node_network_receive_errs_total{CLUSTER}[$__range]) + increase(node_network_transmit_errs_total[$__range]))` + onPorts + `)`},
-		).runbooks("NetworkPortSlow", "NetworkPortMTUWrong", "CephNetworkMTUWrong"),
+		).ascending("Carrier").descending("Errors").ascending("Node").runbooks("NetworkPortSlow", "NetworkPortMTUWrong", "CephNetworkMTUWrong"),
 	}}.needsPackage()
 }

@@ -19,10 +19,10 @@ and on (cluster, instance) corosync_quorate == 1 and on (cluster, node) quorate_
 // the node wins. The last one is for a cluster without quorum.
 func nodeStates(nodes string) string {
 	members := `(corosync_member_up{CLUSTER, node=~"` + nodes + `"} or ` + nodeFromID(`pve_up{CLUSTER, id=~"node/`+nodes+`"}`) + `)`
-	return `2 + max by (cluster, node) ((quorate_node_failed{CLUSTER, node=~"` + nodes + `"}
-  or 0 * quorate_spare_node_off{CLUSTER, node=~"` + nodes + `"})` + withQuorum + `) == 2
-or min by (cluster, node) (` + members + withQuorum + `)
-or 3 + max by (cluster, node) (` + members + unlessDown + `)`
+	return `3 + max by (cluster, node) ((quorate_node_failed{CLUSTER, node=~"` + nodes + `"}
+  or 0 * quorate_spare_node_off{CLUSTER, node=~"` + nodes + `"})` + withQuorum + `) == 3
+or 4 * min by (cluster, node) (` + members + withQuorum + `)
+or 1 + max by (cluster, node) (` + members + unlessDown + `)`
 }
 
 // nodeTimeline shows the worst value of nodeStates in each step.
@@ -33,13 +33,13 @@ func nodeTimeline(title, nodes string) Panel {
 
 	// In a long step, each exporter can have had a gap, although the cluster had quorum.
 	words := nodeWords()
-	words[4].Text = "no quorum or no data"
+	words[2].Text = "no quorum or no data"
 	return timeline(title, "The state of each node, as the nodes with quorum report it.",
-		`2 + max by (cluster, node) (`+failed+withQuorum+`) == 2
-or min by (cluster, node) ((`+members+`
+		`3 + max by (cluster, node) (`+failed+withQuorum+`) == 3
+or 4 * min by (cluster, node) ((`+members+`
   or `+online+`)
  `+quorumInStep+`)
-or 3 + max by (cluster, node) (`+members+`)`, "{{node}}", words...)
+or 1 + max by (cluster, node) (`+members+`)`, "{{node}}", words...).size(12, twentyBars)
 }
 
 // nodesOnlineTile has no colour, because a node can be off on purpose. nodesDownTile, which has one, belongs beside it.
@@ -83,7 +83,7 @@ func nodeTable() Panel {
 		Column{Title: "RAM", Expr: nodeLoad("$node", "pve_memory_size_bytes", ""), Unit: "bytes"},
 		Column{Title: "Root disk", Expr: nodeLoad("$node", "pve_disk_usage_bytes", "pve_disk_size_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Uptime", Expr: nodeLoad("$node", "pve_uptime_seconds", ""), Unit: "s"},
-	).size(24, 6).ascending("State") // nodes that are down first
+	).size(24, 8).ascending("State").ascending("Node")
 }
 
 func nodeMenu() Variable {

@@ -11,6 +11,12 @@ const (
 	guestPoints    = 60  // for a query that reads all guests in each step
 )
 
+// Heights in lines of Grafana's grid, whose panels cannot grow with their content.
+const (
+	fiveRows   = 7  // of a table
+	twentyBars = 10 // of a timeline with a bar for each node
+)
+
 // noteLegend makes a tile show the label note beside its value.
 const noteLegend = "{{note}}"
 
@@ -94,30 +100,20 @@ func (p Panel) bars() Panel {
 	return p.atMostPoints(timelinePoints)
 }
 
-// ascending sorts a table by the column with this title, the lowest value first.
+// ascending sorts a table by the column with this title, the lowest value first. A further call orders the rows that are equal so far.
 func (p Panel) ascending(column string) Panel {
-	p.Sort = column
+	p.order = append(slices.Clone(p.order), sorting{column: column})
 	return p
 }
 
-// descending sorts a table by the column with this title, the highest value first.
+// descending is ascending with the highest value first.
 func (p Panel) descending(column string) Panel {
-	p.Sort = column
-	p.Newest = true
+	p.order = append(slices.Clone(p.order), sorting{column: column, isDescending: true})
 	return p
 }
 
-// thenDescending sorts the rows that are equal in the first sort column by a second one, the highest value first.
-func (p Panel) thenDescending(column string) Panel {
-	p.secondSort = column
-	p.secondDesc = true
-	return p
-}
-
-// thenAscending is thenDescending with the lowest value first.
-func (p Panel) thenAscending(column string) Panel {
-	p.secondSort = column
-	return p
+func (p Panel) isSortedBy(column string) bool {
+	return slices.ContainsFunc(p.order, func(s sorting) bool { return s.column == column })
 }
 
 // name makes a tile show the legend of its series instead of the value.

@@ -11,15 +11,15 @@ func quorum() Dashboard {
 		},
 		Rows: []Row{
 			tileRow("Current state", sized(4, 3, quorumTile(), canLoseNode(), nodesOnlineTile(), nodesDownTile(), votesTile(), quorumDeviceTile())...),
-			{Title: "Nodes and offline guests", Panels: []Panel{memberTable().size(12, 5), reportedOffTable().size(12, 5)}},
+			{Title: "Nodes and offline guests", Panels: []Panel{memberTable().size(12, fiveRows), reportedOffTable().size(12, fiveRows)}},
 			{Title: "Membership", Panels: []Panel{
-				quorumTimeline().size(8, 6),
-				nodeTimeline("Node states", "$node").size(16, 6).runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
+				quorumTimeline().size(8, twentyBars),
+				nodeTimeline("Node states", "$node").size(16, twentyBars).runbooks("NodeCorosyncDown", "NodeClusterServiceDown", "NodeNotBack", "NodeServiceFlapping"),
 			}},
 			bootRow(),
 			Row{Title: "Links", Panels: []Panel{
 				timeline("Links that were down", "A link has its own bar while most of the nodes with quorum do not reach the node on it.",
-					linkStates, "{{peer}} {{link}}", upWords("up", "down", orange, "CorosyncLinkDown")...).size(24, 6).runbooks("CorosyncLinkFlapping"),
+					linkStates, "{{peer}} {{link}}", upWords("up", "down", orange, "CorosyncLinkDown")...).size(24, twentyBars).runbooks("CorosyncLinkFlapping"),
 				graph("Round-trip time", "95% of the test packets to the node in 5 minutes were faster than this, measured from the node with the worst connection. An alert fires above the line.", "s",
 					line(`max by (cluster, peer, link) ((
   histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket{CLUSTER, peer=~"$node"}[5m])) > 0
@@ -34,12 +34,12 @@ func quorum() Dashboard {
 			tileRow("Corosync", corosyncTiles()...).needsPackage(),
 			Row{Title: "Membership on each node", Panels: []Panel{
 				timeline("Quorum on each node", "unknown: the node gave no data, for example because it was off.",
-					quorumOfNodes, "{{node}}", append(quorumWords(), unknownWord())...).size(16, 6),
-				watchdogTable().size(8, 6),
+					quorumOfNodes, "{{node}}", append(quorumWords(), unknownWord())...).size(16, twentyBars),
+				watchdogTable().size(8, twentyBars),
 				membershipMatrix(),
 				graph("Lost tokens", "How often each node lost the token. A lost token can mean a slow network or an overloaded node.", "none",
 					line(`max by (cluster, node) ((`+newEvents(`corosync_token_lost_total{CLUSTER}`, "$__interval")+`)`+onChosenNodes+`)`, "{{node}}")).
-					bars().runbooks("CorosyncTokenLosses"),
+					bars().size(24, 8).runbooks("CorosyncTokenLosses"),
 			}}.needsPackage(),
 			networkRow(),
 		},
@@ -75,27 +75,27 @@ func memberTable() Panel {
 
 	// The network is a label, so that Grafana leaves out its column if no node has a value. The numbers are those of networkWords.
 	// The average is the share of the other nodes that reach a node on one link.
-	const network = `count_values by (cluster, node) ("network", 3 + max by (cluster, node) (quorate_node_alive{CLUSTER}` + unlessOutvoted + `)
-or floor(2 * min by (cluster, node) (label_replace(avg by (cluster, peer, link) (
+	const network = `count_values by (cluster, node) ("network", 1 - max by (cluster, node) (quorate_node_alive{CLUSTER}` + unlessOutvoted + `)
+or 2 + floor(2 * min by (cluster, node) (label_replace(avg by (cluster, peer, link) (
   corosync_link_connected{CLUSTER} unless corosync_link_enabled == 0` + unlessOutvoted + `
 ), "node", "$1", "peer", "(.+)"))))`
 
 	return table("Nodes", about,
-		[]Key{{Label: "node", Title: "Node", Link: uidGuests, minPixels: 60}, {Label: "network", Title: "Network", Width: 130, isLast: true, words: networkWords()}},
+		[]Key{{Label: "node", Title: "Node", Link: uidGuests}, {Label: "network", Title: "Network", isLast: true, words: networkWords()}},
 		Column{Title: "State", Expr: nodeStates(".+"), Words: nodeWords()},
 		Column{
 			Title: "Last contact", Unit: "dateTimeFromNow", Words: []Word{{0, "now", grey, ""}}, Plain: true,
 			Expr: fact(`1000 * quorate_node_absent_timestamp_seconds{CLUSTER}`) + "\nor 0 * (" + nodeUp + ` == 1)`,
 		},
-		Column{Title: "Guests", Expr: fact(`quorate_node_lost_guests{CLUSTER}`) + "\nor " + runningGuests(`pve_guest_info{CLUSTER}`), pixels: 66},
+		Column{Title: "Guests", Expr: fact(`quorate_node_lost_guests{CLUSTER}`) + "\nor " + runningGuests(`pve_guest_info{CLUSTER}`)},
 		Column{Expr: network},
-	).none("unknown").ascending("State").thenAscending("Network").runbooks("NodeDown", "CorosyncLinkDown")
+	).none("unknown").ascending("State").ascending("Network").ascending("Node").runbooks("NodeDown", "CorosyncLinkDown")
 }
 
 func networkWords() []Word {
 	return []Word{
-		{0, "LINK DOWN", orange, "CorosyncLinkDown"}, {1, "link partly down", orange, "CorosyncLinkDown"}, {2, "all links up", green, ""},
-		{3, "no answer", grey, ""}, {4, "still answers", orange, ""},
+		{0, "still answers", orange, ""}, {1, "no answer", grey, ""},
+		{2, "LINK DOWN", orange, "CorosyncLinkDown"}, {3, "link partly down", orange, "CorosyncLinkDown"}, {4, "all links up", green, ""},
 	}
 }
 
@@ -155,14 +155,14 @@ func corosyncTiles() []Panel {
 }
 
 // membershipMatrix shows which nodes each node sees as members, and so reveals a split brain. A matrix has no column for the cluster, so
-// the name of each row includes it.
+// the name of each row includes it. Grafana keeps the order of the result, so a node that is not seen gets the first column.
 func membershipMatrix() Panel {
 	return table("Nodes that see each other", "Each row shows which nodes one node can see. If the rows differ, the cluster is split.",
-		[]Key{{Label: "observer", Title: "Seen from"}, {Label: "node", Title: "Node"}},
-		Column{Title: "member", Words: upWords("yes", "NO", red, "NodeDown"), Expr: `max by (cluster, observer, node) (
+		[]Key{{Label: "observer", Title: "Seen from", example: "node20 cluster1"}, {Label: "node", Title: "Node"}},
+		Column{Title: "member", Words: upWords("yes", "NO", red, "NodeDown"), Expr: `sort(max by (cluster, observer, node) (
   corosync_member_up{CLUSTER} * on (cluster, instance) group_left (observer)
   topk by (cluster, instance) (1, label_join(quorate_node_info{node=~"$node"}, "observer", " ", "node", "cluster"))
  ` + unlessDown + `
-)`},
-	).size(12, 8).runbooks("CorosyncConfigDiffers").matrix()
+))`},
+	).size(24, 8).runbooks("CorosyncConfigDiffers").matrix()
 }

@@ -11,8 +11,8 @@ const fullHDScreen = 24
 
 func TestTheFirstScreensOfQuorumAndHAHaveTheMainPanels(t *testing.T) {
 	want := map[string][]string{
-		uidQuorum: {"Nodes", reportedOffTable().Title, "Node states", "Last boot"},
-		uidHA:     {"Nodes", reportedOffTable().Title, "If its node fails", "Guests", "Failed failovers"},
+		uidQuorum: {"Nodes", reportedOffTable().Title, "Node states"},
+		uidHA:     {"Nodes", reportedOffTable().Title, "If its node fails", "Guests"},
 	}
 	for _, p := range pages(t) {
 		for _, title := range want[p.UID] {

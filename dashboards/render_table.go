@@ -40,7 +40,7 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 		Thresholds(p.thresholds()).
 		ShowHeader(true).
 		CellHeight(common.TableCellHeightSm)
-	if p.Sort != "" {
+	if p.order != nil {
 		b.SortBy(p.sortColumns())
 	}
 	if p.Matrix {
@@ -51,13 +51,14 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: struct{}{}})
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: p.organizeColumns()})
 
-	for _, k := range append(slices.Clone(p.Keys), Key{Title: clusterColumn, Width: 70}) {
+	for _, k := range append(slices.Clone(p.Keys), Key{Label: "cluster", Title: clusterColumn}) {
 		if k.Title != "" {
-			b.OverrideByName(k.Title, k.properties())
+			b.OverrideByName(k.Title, append(k.properties(), p.keyWidth(k)))
 		}
 	}
 	if p.allClears != nil {
-		b.OverrideByName(p.allClearKey().Title, p.allClearKey().properties())
+		k := p.allClearKey()
+		b.OverrideByName(k.Title, append(k.properties(), p.keyWidth(k)))
 	}
 	for _, c := range p.Columns {
 		if c.Title != "" {
@@ -67,21 +68,10 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 	return b
 }
 
-// columnWidth returns the width of a column of values. Grafana divides the free space equally among the columns that have only a least
-// width. These are bars and texts. In a table with neither, all values share it, so that a name does not take half of the table.
-func (p Panel) columnWidth(c Column) property {
-	hasBar := slices.ContainsFunc(p.Columns, func(c Column) bool { return c.Bar })
-	hasText := slices.ContainsFunc(p.Keys, func(k Key) bool { return k.Title != "" && k.Width == 0 && !k.isName() })
-	if !c.Bar && (hasBar || hasText) {
-		return width(c.width())
-	}
-	return property{Id: "custom.minWidth", Value: c.width()}
-}
-
 func (p Panel) sortColumns() []cog.Builder[common.TableSortByFieldState] {
-	all := []cog.Builder[common.TableSortByFieldState]{common.NewTableSortByFieldStateBuilder().DisplayName(p.Sort).Desc(p.Newest)}
-	if p.secondSort != "" {
-		all = append(all, common.NewTableSortByFieldStateBuilder().DisplayName(p.secondSort).Desc(p.secondDesc))
+	var all []cog.Builder[common.TableSortByFieldState]
+	for _, s := range p.order {
+		all = append(all, common.NewTableSortByFieldStateBuilder().DisplayName(s.column).Desc(s.isDescending))
 	}
 	return all
 }
@@ -91,8 +81,8 @@ func (p Panel) renderMatrix(b *tablepanel.PanelBuilder) cog.Builder[dashboard.Pa
 	options := matrixOptions{Row: p.Keys[0].Label, Column: p.Keys[1].Label, Value: "Value"}
 	return b.Mappings(wordMap(p.Columns[0].Words)).
 		WithTransformation(dashboard.DataTransformerConfig{Id: "groupingToMatrix", Options: options}).
-		OverrideByFieldType("number", []property{colouredCell(), {Id: "custom.minWidth", Value: 55}}).
-		OverrideByName(options.Row+`\`+options.Column, []property{{Id: "displayName", Value: p.Keys[0].Title}})
+		OverrideByFieldType("number", []property{colouredCell(), p.keyWidth(p.Keys[1])}).
+		OverrideByName(options.Row+`\`+options.Column, []property{{Id: "displayName", Value: p.Keys[0].Title}, p.keyWidth(p.Keys[0])})
 }
 
 // organizeColumns orders and names the columns, and hides those without a title.
@@ -105,16 +95,28 @@ func (p Panel) organizeColumns() organizeOptions {
 	if p.allClears != nil {
 		o.add(p.allClearKey().Label, p.allClearKey().Title)
 	}
-	for _, k := range p.Keys {
-		if !k.isLast {
-			o.add(k.Label, k.Title)
+	addValues := func(i int) {
+		o.add("Value #"+refID(i), p.Columns[i].Title)
+		if len(p.Columns) == 1 {
+			o.add("Value", p.Columns[i].Title) // with a single query, Grafana omits "#A" from the name
 		}
 	}
-	for i, c := range p.Columns {
-		o.add("Value #"+refID(i), c.Title)
-		if len(p.Columns) == 1 {
-			o.add("Value", c.Title) // with a single query, Grafana omits "#A" from the name
-		}
+
+	// A phone shows about three columns. So a state with colours follows the first two keys.
+	leading := slices.DeleteFunc(slices.Clone(p.Keys), func(k Key) bool { return k.isLast })
+	first := len(leading)
+	if state := p.Columns[0]; state.Words != nil && !state.Plain {
+		first = min(first, 2)
+	}
+	for _, k := range leading[:first] {
+		o.add(k.Label, k.Title)
+	}
+	addValues(0)
+	for _, k := range leading[first:] {
+		o.add(k.Label, k.Title)
+	}
+	for i := 1; i < len(p.Columns); i++ {
+		addValues(i)
 	}
 	for _, k := range p.Keys {
 		if k.isLast {
@@ -138,12 +140,10 @@ func (o organizeOptions) add(field, title string) {
 
 func (k Key) properties() []property {
 	all := []property{emptyCell()}
-	if k.Width > 0 {
-		all = append(all, width(k.Width))
-	} else {
+	if !k.isClosed() {
 		// A label can be longer than its column. With the option inspect, a click on the cell shows the whole text.
 		showsLabel := k.Texts == nil
-		all = append(all, property{Id: "custom.minWidth", Value: k.minWidth()}, property{Id: "custom.inspect", Value: showsLabel})
+		all = append(all, property{Id: "custom.inspect", Value: showsLabel})
 	}
 
 	if k.Runbook {
@@ -255,9 +255,6 @@ func barCell() property {
 		ValueDisplayMode: new(common.BarGaugeValueModeText),
 	}}
 }
-
-// width sets the width of a column. Grafana's default of 150 pixels would push the last columns out of sight.
-func width(pixels int) property { return property{Id: "custom.width", Value: pixels} }
 
 // noColour leaves the background of a value without a mapping as it is.
 func noColour() property { return fixedColour(transparent) }

@@ -35,8 +35,8 @@ func exporters() Dashboard {
 					line(`sum by (cluster, source, reason) (rate(quorate_source_request_errors_total{CLUSTER}[$__rate_interval])) > 0`, "{{source}} {{reason}}")).
 					none("no error reported in this time range").shows(AfterErrors),
 				table("Versions", "Version of each exporter.",
-					[]Key{{Label: "instance", Title: "Exporter"}, {Label: "version", Title: "Version"}, {Label: "goversion", Title: "Go", Width: 100}},
-					Column{Expr: `max by (cluster, instance, version, goversion) (quorate_build_info{CLUSTER}` + unlessOtherNodes + `)`}).size(12, 8),
+					[]Key{{Label: "instance", Title: "Exporter", example: "node20.example.com:9921"}, {Label: "version", Title: "Version"}, {Label: "goversion", Title: "Go"}},
+					Column{Expr: `max by (cluster, instance, version, goversion) (quorate_build_info{CLUSTER}` + unlessOtherNodes + `)`}).size(12, 8).ascending("Version").ascending("Exporter"),
 			}},
 			Row{Title: "QEMU", Collapsed: true, Panels: []Panel{
 				graph("QEMU monitors", "Requests to QEMU monitors that were busy or did not answer in time.", "cps",

@@ -41,7 +41,7 @@ func daysLeftWords(colour string) []Word {
 }
 
 func daysLeftColumn(expr string) Column {
-	return Column{Title: "Full in", Expr: expr, Unit: "suffix: days", Words: daysLeftWords(grey), Plain: true, whole: true, pixels: 106}
+	return Column{Title: "Full in", Expr: expr, Unit: "suffix: days", Words: daysLeftWords(grey), Plain: true, whole: true}
 }
 
 const storageUsed = `pve_disk_usage_bytes{id=~"storage/.+"}`
@@ -54,8 +54,9 @@ func storageSize(nodes string) string {
 func storageFree(nodes string) string { return storageSize(nodes) + ` - ` + storageUsed }
 
 func storageDaysLeft(nodes string) string {
-	const free = `(pve_disk_size_bytes OFFSET - pve_disk_usage_bytes OFFSET)`
-	return `(` + daysLeft(free, storageUsed+` / pve_disk_size_bytes`, storageUsed) + `
+	const size = `pve_disk_size_bytes{id=~"storage/.+"}`
+	const free = `(` + size + ` OFFSET - ` + storageUsed + ` OFFSET)`
+	return `(` + daysLeft(free, storageUsed+` / `+size, storageUsed) + `
 ) and ` + storageSize(nodes)
 }
 
@@ -79,33 +80,56 @@ func storageLimitColumn(rows func(string) string, measured string) Column {
 		Word{1, "near", orange, "StorageNearFull"}, Word{2, "full", red, "StorageFull"})
 }
 
+// storageRows has 1 for each storage on each chosen node. Its labels storage and node name the row of the table, which is the same for all
+// nodes of a shared storage.
+const storageRows = `(label_replace(group by (cluster, id, storage) (pve_storage_info{CLUSTER, node=~"$node"})
+    and on (cluster, storage) label_replace(pve_storage_shared == 1, "storage", "$1", "id", ".+/(.+)"), "node", "(shared)", "", "")
+  or on (cluster, id) group by (cluster, id, storage, node) (pve_storage_info{CLUSTER, node=~"$node"}))`
+
+// byStorageRow aggregates series with the ID of a storage to the rows of storageRows.
+func byStorageRow(aggregation, expr string) string {
+	return aggregation + ` by (cluster, storage, node) ((` + expr + `)
+  * on (cluster, id) group_left (storage, node) ` + storageRows + `)`
+}
+
 func storageTable() Panel {
+	const about = "Each storage of each node. A shared storage has one row, with the worst value of its online nodes. " +
+		"Offline on: the number of nodes that cannot use it; the alert names them. " + aboutDaysLeft
 	const storages = `pve_storage_info{CLUSTER, node=~"$node"}`
-	used := `max by (cluster, id) (` + storageUsed + ` / ` + storageSize("$node") + `)`
+	used := byStorageRow("max", storageUsed+` / `+storageSize("$node"))
 	// A shared storage has no node in the series of an alert.
 	rowsOf := func(faults string) string {
-		return `group by (cluster, id) (` + storages + ` and on (cluster, storage, node) label_replace(` + faults + `, "node", "$1", "storage_node", "(.*)")
-  or ` + storages + ` and on (cluster, storage, storage_node) (` + faults + `))`
+		return byStorageRow("group", storages+` and on (cluster, storage, node) label_replace(`+faults+`, "node", "$1", "storage_node", "(.*)")
+  or `+storages+` and on (cluster, storage, storage_node) (`+faults+`)`)
 	}
+
 	// A storage that is not available, but has no series for its alert, is excused.
 	const hasNoAlert = `quorate_storage_unavailable == 1 unless on (cluster, node, storage) quorate_alert_value{alert="StorageUnavailable"}`
-
-	return table("Storages", "All storages of each node. "+aboutDaysLeft,
-		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 70}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 80}},
-		Column{
-			Title: "State", Words: append(upWords("available", "offline", orange, ""), unknownWord(), Word{2, "off as usual", transparent, ""}),
-			Expr: `2 * group by (cluster, id) (` + storages + ` and on (cluster, node, storage) (` + hasNoAlert + `)
+	const online = `(` + storages + onOnlineNodes + `)`
+	const available = `min by (cluster, id) (pve_up{id=~"storage/.+"} and on (cluster, instance, id) ` + online + `)`
+	states := byStorageRow("min", `3 * group by (cluster, id) (`+storages+` and on (cluster, node, storage) (`+hasNoAlert+`)
   and on (cluster) quorate_core_metrics_version >= 3)
-or min by (cluster, id) (pve_up{id=~"storage/.+"} and on (cluster, instance, id) (` + storages + onOnlineNodes + `))
-or -group by (cluster, id) (` + storages + `)`,
-		},
+or 2 * `+available+`
+or group by (cluster, id) `+online) + `
+or group by (cluster, storage, node) ` + storageRows
+
+	return table("Storages", about,
+		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", example: "(shared)"}, {Label: "plugintype", Title: "Type"}},
+		Column{Title: "State", Expr: states, Words: []Word{
+			{0, "offline", orange, ""}, {1, "unknown", purple, ""}, {2, "available", green, ""}, {3, "off as usual", transparent, ""},
+		}},
 		Column{Title: "Used", Expr: used, Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: `max by (cluster, id) ` + storageSize("$node"), Unit: "bytes"},
-		Column{Title: "Free", Expr: `min by (cluster, id) (` + storageFree("$node") + `)`, Unit: "bytes"},
-		daysLeftColumn(`min by (cluster, id) (`+storageDaysLeft("$node")+`)`),
+		Column{Title: "Size", Expr: byStorageRow("max", storageSize("$node")), Unit: "bytes"},
+		Column{Title: "Free", Expr: byStorageRow("min", storageFree("$node")), Unit: "bytes"},
+		daysLeftColumn(byStorageRow("min", storageDaysLeft("$node"))),
 		storageLimitColumn(rowsOf, used),
-		Column{Expr: `group by (cluster, id, storage, node, plugintype) (` + storages + `)`},
-	).size(24, 10).none("unknown").ascending("State").thenDescending("Used").runbooks("StorageUnavailable")
+		Column{
+			Title: "Offline on", Expr: byStorageRow("sum", `1 - `+available), Unit: "suffix: nodes",
+			Words: []Word{{0, "-", grey, ""}, {1, "1 node", grey, ""}}, Plain: true,
+		},
+		Column{Expr: `group by (cluster, storage, node, plugintype) (` + storageRows + `
+  * on (cluster, id) group_left (plugintype) topk by (cluster, id) (1, pve_storage_info{plugintype!=""}))`},
+	).size(24, 10).none("unknown").ascending("State").descending("Limit").descending("Used").runbooks("StorageUnavailable")
 }
 
 func cephSpaceTiles() []Panel {

@@ -1,6 +1,9 @@
 package dashboards
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // daily runs tests at the third sample of inputs that have one for each day.
 func daily(t *testing.T, inputs []input, tests ...exprTest) {
@@ -9,6 +12,21 @@ func daily(t *testing.T, inputs []input, tests ...exprTest) {
 		tests[i].At = "2d"
 	}
 	runPromtool(t, nil, "1d", inputs, tests)
+}
+
+// withStorageInfos adds the series pve_storage_info for each storage that has a size.
+func withStorageInfos(inputs []input) []input {
+	for _, in := range inputs {
+		if labels, isSize := strings.CutPrefix(in.Series, "pve_disk_size_bytes{"); isSize {
+			id := strings.Split(strings.TrimSuffix(labels, `"}`), "/")
+			inputs = append(inputs, input{`pve_storage_info{node="` + id[1] + `",storage="` + id[2] + `",` + labels, "1x2"})
+		}
+	}
+	return inputs
+}
+
+func storageRow(node, storage string) string {
+	return `{node="` + node + `",storage="` + storage + `"}`
 }
 
 func TestAStorageHasDaysLeftOnlyWithAClearTrend(t *testing.T) {
@@ -30,14 +48,14 @@ func TestAStorageHasDaysLeftOnlyWithAClearTrend(t *testing.T) {
 	} {
 		id := `id="storage/pve1/` + name + `"`
 		inputs = append(inputs, input{`pve_disk_usage_bytes{cluster="a",` + id + `}`, c.used}, input{`pve_disk_size_bytes{cluster="a",` + id + `}`, "1000x2"})
-		onNodes = append(onNodes, sample{"{" + id + "}", c.want})
+		onNodes = append(onNodes, sample{storageRow("pve1", name), c.want})
 		byName = append(byName, sample{`{storage="` + name + `"}`, c.want})
 	}
 	inputs = append(inputs,
 		input{`pve_disk_usage_bytes{cluster="a",id="storage/pve1/lost"}`, "500 600 0"}, input{`pve_disk_size_bytes{cluster="a",id="storage/pve1/lost"}`, "1000 1000 0"},
 		input{`pve_disk_usage_bytes{cluster="b",id="storage/pve1/other"}`, "1 2 3"}, input{`pve_disk_size_bytes{cluster="b",id="storage/pve1/other"}`, "9x2"})
 
-	daily(t, inputs, columnTest(storageTable(), 4, onNodes...), columnTest(fullestStoragesTable(), 2, byName...))
+	daily(t, withStorageInfos(inputs), columnTest(storageTable(), 4, onNodes...), columnTest(fullestStoragesTable(), 2, byName...))
 }
 
 func TestTheTableOfStoragesHasTheFreeSpaceOfEach(t *testing.T) {
@@ -46,7 +64,7 @@ func TestTheTableOfStoragesHasTheFreeSpaceOfEach(t *testing.T) {
 		`pve_disk_usage_bytes{cluster="a",id="storage/pve2/local"}`: "70", `pve_disk_size_bytes{cluster="a",id="storage/pve2/local"}`: "100",
 		`pve_disk_usage_bytes{cluster="a",id="storage/pve3/local"}`: "0", `pve_disk_size_bytes{cluster="a",id="storage/pve3/local"}`: "0",
 	})
-	withoutRules(t, inputs, columnTest(storageTable(), 3, sample{`{id="storage/pve1/local"}`, 90}, sample{`{id="storage/pve2/local"}`, 30}))
+	withoutRules(t, withStorageInfos(inputs), columnTest(storageTable(), 3, sample{storageRow("pve1", "local"), 90}, sample{storageRow("pve2", "local"), 30}))
 }
 
 func TestTablesShowTheLimitThatTheExporterHasForEachStorage(t *testing.T) {
@@ -62,7 +80,7 @@ func TestTablesShowTheLimitThatTheExporterHasForEachStorage(t *testing.T) {
 		series[`quorate_alert_limit`+judged] = limit
 	}
 	withoutRules(t, constant(series), columnTest(fullestStoragesTable(), 1, sample{`{storage="local"}`, 1}, sample{`{storage="cache"}`, 0}),
-		columnTest(storageTable(), 5, sample{`{id="storage/pve1/local"}`, 1}, sample{`{id="storage/pve1/cache"}`, 0}))
+		columnTest(storageTable(), 5, sample{storageRow("pve1", "local"), 1}, sample{storageRow("pve1", "cache"), 0}))
 }
 
 // Proxmox VE gives each storage on one ZFS pool or Ceph its own used space plus the common free space as its size.
@@ -76,9 +94,9 @@ func TestStoragesThatShareTheirSpaceAreFullTogether(t *testing.T) {
 	} {
 		id := `id="storage/pve1/` + name + `"`
 		inputs = append(inputs, input{`pve_disk_usage_bytes{cluster="a",` + id + `}`, c.used}, input{`pve_disk_size_bytes{cluster="a",` + id + `}`, c.size})
-		want = append(want, sample{"{" + id + "}", 25})
+		want = append(want, sample{storageRow("pve1", name), 25})
 	}
-	daily(t, inputs, columnTest(storageTable(), 4, want...))
+	daily(t, withStorageInfos(inputs), columnTest(storageTable(), 4, want...))
 }
 
 func TestCephIsFullWithItsFirstPool(t *testing.T) {

@@ -38,10 +38,11 @@ func nodeLossWords() []Word {
 	return []Word{{0, "NO", orange, "ClusterQuorumAtRisk"}, {1, "unknown", purple, ""}, {2, "yes", green, ""}}
 }
 
+// nodeWords are in the order of a table: each node that is not online comes first.
 func nodeWords() []Word {
 	return []Word{
-		{0, "down", red, "NodeDown"}, {1, "online", green, ""}, {2, "shut down", blue, "NodeAway"},
-		{3, "no answer", red, "ClusterQuorumLost"}, {4, "no quorum", purple, ""},
+		{0, "down", red, "NodeDown"}, {1, "no answer", red, "ClusterQuorumLost"}, {2, "no quorum", purple, ""},
+		{3, "shut down", blue, "NodeAway"}, {4, "online", green, ""},
 	}
 }
 

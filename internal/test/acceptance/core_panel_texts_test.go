@@ -42,7 +42,7 @@ func healthyPanels() paneltext.Texts {
 		"quorum: Split brain":                  "no (green)",
 		"quorum: Links down":                   "0 (green); of 12",
 		"quorum: Quorum device":                "none (transparent)",
-		"quorum: Nodes":                        "2 pve1 = 1; 2 pve2 = 1; 2 pve3 = 1; …Last contact pve3 = now (text); State pve1 = online (green); State pve2 = online (green); State pve3 = online (green)",
+		"quorum: Nodes":                        "4 pve1 = 1; 4 pve2 = 1; 4 pve3 = 1; …Last contact pve3 = now (text); State pve1 = online (green); State pve2 = online (green); State pve3 = online (green)",
 		"quorum: HA watchdog":                  "Nearly expired pve1 = not seen (text)…",
 		"quorum: Guests that are down":         "State … = OK (green)",
 		"quorum: Quorum on each node":          "pve1 = yes (green); pve2 = yes (green); pve3 = yes (green)",

@@ -22,7 +22,8 @@ func checkPanelsWithoutRules(t *testing.T, w *workstation, state string) {
 	t.Helper()
 	// With a step of an hour, the last bar of a graph has all events of the test.
 	variables := strings.NewReplacer("$__rate_interval", "45s", ":$__interval", ":15s", "$__interval", "1h", "$__range", "1h",
-		"$job", "quorate", "$main_job", "quorate", "$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
+		"$job", "quorate", "$main_job", "quorate", "$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
+		"$top_cpu", ".*", "$top_memory", ".*", "$ha_bars", ".*")
 	query := func(expr string) (model.Vector, error) {
 		return w.samples(variables.Replace(rulegen.WithJobVariables(dashboards.Resolve(expr))))
 	}

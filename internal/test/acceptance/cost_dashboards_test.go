@@ -1,6 +1,7 @@
 package acceptance
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -22,13 +23,14 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
+const dashboardWeek = 7 * 24 * time.Hour
+
 // loadDashboards measures the CPU time of Prometheus for the open rows of each dashboard. Those of both releases read the same
 // pager, with its limits for a query.
 func (b *bench) loadDashboards(t *testing.T) {
-	const week = 7 * 24 * time.Hour
 	p := newAgedPager(t, b.releases.now, mediumSize())
 	end := time.Now().Truncate(time.Minute)
-	if err := writeSteadyBlock(t, p.dataDir(), 0, p.state.series(), end.Add(-week), end); err != nil {
+	if err := writeSteadyBlock(t, p.dataDir(), 0, p.state.series(), end.Add(-dashboardWeek), end); err != nil {
 		t.Fatal(err)
 	}
 
@@ -37,7 +39,7 @@ func (b *bench) loadDashboards(t *testing.T) {
 	awaitResult(t, p.prometheus(), "vector(1)")
 
 	names := rulegen.DefaultNames()
-	for _, span := range []time.Duration{time.Hour, week} {
+	for _, span := range []time.Duration{time.Hour, dashboardWeek} {
 		loader := dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span, names}
 		for _, d := range dashboards.All() {
 			files := dashboardFiles(t, d)
@@ -51,10 +53,9 @@ func (b *bench) loadDashboards(t *testing.T) {
 	}
 }
 
-// dashboardsWithAToken measures one refresh of each dashboard, on the series of the real exporter. The goal is what the dearest
-// dashboard of the last release needs.
+// dashboardsWithAToken measures one refresh of each dashboard, on the series of the real exporter. The goal for an hour is what the
+// dearest dashboard of the last release needs.
 func (b *bench) dashboardsWithAToken(t *testing.T) {
-	const rounds = 3
 	state := scrapeLargeTokenSite(t)
 	p := installedPager{root: t.TempDir(), ports: map[int]string{pager.PrometheusPort: testkit.Address(t)}}
 	end := time.Now().Truncate(time.Minute)
@@ -62,20 +63,30 @@ func (b *bench) dashboardsWithAToken(t *testing.T) {
 	prometheus := p.startIdlePrometheus(t)
 	awaitResult(t, p.prometheus(), "count(up)")
 
-	loader := dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, time.Hour, rulegen.Names{NodeJob: scrapedJob}}
+	for _, span := range []time.Duration{time.Hour, dashboardWeek} {
+		b.compareDashboards(t, dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span, rulegen.Names{NodeJob: scrapedJob}})
+	}
+}
+
+func (b *bench) compareDashboards(t *testing.T, loader dashboardLoader) {
+	const goalForAWeek = 2000 // milliseconds
+	rounds := 3
+	if b.quick {
+		rounds = 1
+	}
 	mean := func(sum panelCosts, dashboard []byte) {
 		costs, err := loader.load(t, dashboard)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for title, cost := range costs {
-			sum[title] += cost / rounds
+			sum[title] += cost / float64(rounds)
 		}
 	}
 
 	all := dashboards.All()
 	costs := make([]pair[panelCosts], len(all))
-	var dearest float64
+	var goal float64
 	for i, d := range all {
 		files := dashboardFiles(t, d)
 		costs[i] = pair[panelCosts]{panelCosts{}, panelCosts{}}
@@ -83,20 +94,38 @@ func (b *bench) dashboardsWithAToken(t *testing.T) {
 			mean(costs[i].last, files.last)
 			mean(costs[i].now, files.now)
 		}
-		dearest = max(dearest, costs[i].last.sum())
+		goal = max(goal, costs[i].last.sum())
+	}
+	if loader.span == dashboardWeek {
+		goal = goalForAWeek
 	}
 
 	for i, d := range all {
-		what := fmt.Sprintf("dashboard %s, token, %d guests", d.Title, mediumSize().guests)
-		costRow{what, "%.0f ms", costs[i].last.sum(), costs[i].now.sum()}.printAtMost(dearest)
+		what := fmt.Sprintf("dashboard %s, token, %d guests, %s", d.Title, mediumSize().guests, model.Duration(loader.span))
+		costRow{what, "%.0f ms", costs[i].last.sum(), costs[i].now.sum()}.printAtMost(goal)
 		if b.profile {
 			costs[i].now.print()
 		}
 	}
 }
 
-// writeDashboardPast writes two hours of each series, and of seven alerts. The series that a panel reads further back get three days.
+// writeDashboardPast writes a week of each metric that a dashboard of either release reads, and two hours of seven alerts. The load of
+// guests changes with each sample, because Prometheus decodes a constant faster.
 func writeDashboardPast(t *testing.T, data string, state *steadyState, end time.Time) {
+	var texts []byte
+	for _, d := range dashboards.All() {
+		files := dashboardFiles(t, d)
+		texts = slices.Concat(texts, files.last, files.now)
+	}
+	maps.DeleteFunc(state.scraped, func(name string, _ []steadySeries) bool { return !bytes.Contains(texts, []byte(name+"{")) })
+
+	for _, name := range []string{"pve_cpu_usage_ratio", "pve_memory_usage_bytes"} {
+		for i := range state.scraped[name] {
+			state.scraped[name][i].pattern = pattern{every: scrapeInterval, origin: end.Add(-2 * dashboardWeek).UnixMilli(), slope: 1e6 / 7}
+		}
+	}
+	older := state.series()
+
 	recent := end.Add(-headLength)
 	for i := range 7 {
 		alert := labels.NewBuilder(labels.FromStrings("alertname", "NodeDown", "node", nodeName(i), "severity", "critical", "subject", "quorum"))
@@ -109,11 +138,9 @@ func writeDashboardPast(t *testing.T, data string, state *steadyState, end time.
 		add("ALERTS", 1)
 	}
 
-	isReadForDays := labels.MustNewMatcher(labels.MatchRegexp, model.MetricNameLabel,
-		"up|pve_disk_usage_bytes|ceph_pool_percent_used|quorate_guest_backup_timestamp_seconds")
 	err := errors.Join(
 		writeSteadyBlock(t, data, 0, state.series(), recent, end),
-		writeSteadyBlock(t, data, 1, state.series(isReadForDays), end.Add(-3*24*time.Hour), recent),
+		writeSteadyBlock(t, data, 1, older, end.Add(-dashboardWeek), recent),
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -156,10 +183,11 @@ type dashboardLoader struct {
 // A dashboardQuery is a query that Grafana sends for each refresh.
 type dashboardQuery struct {
 	title, expr string
-	points      int // 0 for an instant query
+	points      int    // 0 for an instant query
+	variable    string // that gets the IDs of the guests in the result; may be empty
 }
 
-// refreshQueries returns the queries of the open rows, of the annotations that are on, and of the variables that run PromQL.
+// refreshQueries returns the queries of the variables that run PromQL, of the open rows, and of the annotations that are on.
 func refreshQueries(t *testing.T, dashboard []byte) (all []dashboardQuery) {
 	const screen = 1920
 	var page struct {
@@ -178,12 +206,19 @@ func refreshQueries(t *testing.T, dashboard []byte) (all []dashboardQuery) {
 				Enable bool
 			}
 		}
-		Templating struct{ List []struct{ Query string } }
+		Templating struct {
+			List []struct{ Name, Query string }
+		}
 	}
 	if err := json.Unmarshal(dashboard, &page); err != nil {
 		t.Fatal(err)
 	}
 
+	for _, v := range page.Templating.List {
+		if expr, is := strings.CutPrefix(v.Query, "query_result"); is {
+			all = append(all, dashboardQuery{title: "variables", expr: expr, variable: v.Name})
+		}
+	}
 	for _, p := range page.Panels {
 		for _, q := range p.Targets {
 			query := dashboardQuery{title: p.Title, expr: q.Expr}
@@ -195,12 +230,7 @@ func refreshQueries(t *testing.T, dashboard []byte) (all []dashboardQuery) {
 	}
 	for _, a := range page.Annotations.List {
 		if a.Enable {
-			all = append(all, dashboardQuery{"annotations", a.Expr, screen})
-		}
-	}
-	for _, v := range page.Templating.List {
-		if expr, is := strings.CutPrefix(v.Query, "query_result"); is {
-			all = append(all, dashboardQuery{title: "variables", expr: expr})
+			all = append(all, dashboardQuery{title: "annotations", expr: a.Expr, points: screen})
 		}
 	}
 	return all
@@ -209,10 +239,16 @@ func refreshQueries(t *testing.T, dashboard []byte) (all []dashboardQuery) {
 // load returns NaN for a panel whose query fails, and then sends no further one.
 func (l dashboardLoader) load(t *testing.T, dashboard []byte) (panelCosts, error) {
 	costs := panelCosts{}
+	var preselections []string // pairs of a variable and its value
 	_, before, _ := l.prometheus.usage()
 	for _, q := range refreshQueries(t, dashboard) {
-		if err := l.query(t, q); err != nil {
+		q.expr = strings.NewReplacer(preselections...).Replace(q.expr)
+		result, err := l.query(t, q)
+		if err != nil {
 			return panelCosts{q.title: math.NaN()}, fmt.Errorf("%s: %w", q.title, err)
+		}
+		if slices.Contains([]string{"top_cpu", "top_memory", "ha_bars"}, q.variable) {
+			preselections = append(preselections, "$"+q.variable, guestPattern(result.(model.Vector)))
 		}
 
 		_, after, _ := l.prometheus.usage()
@@ -222,7 +258,16 @@ func (l dashboardLoader) load(t *testing.T, dashboard []byte) (panelCosts, error
 	return costs, nil
 }
 
-func (l dashboardLoader) query(t *testing.T, q dashboardQuery) (err error) {
+// guestPattern returns the regular expression that Grafana makes of the guests of a variable.
+func guestPattern(guests model.Vector) string {
+	var ids []string
+	for _, g := range guests {
+		ids = append(ids, string(g.Metric["id"]))
+	}
+	return "(" + strings.Join(ids, "|") + ")"
+}
+
+func (l dashboardLoader) query(t *testing.T, q dashboardQuery) (result model.Value, err error) {
 	const (
 		scrape    = 15 * time.Second
 		widePanel = 1920 // pixels, from which an instant query gets its $__interval
@@ -235,9 +280,9 @@ func (l dashboardLoader) query(t *testing.T, q dashboardQuery) (err error) {
 	).Replace(q.expr)
 
 	if q.points == 0 {
-		_, _, _, err = l.api.Query(t.Context(), expr, l.end)
+		result, _, _, err = l.api.Query(t.Context(), expr, l.end)
 	} else {
-		_, _, _, err = l.api.QueryRange(t.Context(), expr, v1.Range{Start: l.end.Add(-l.span), End: l.end, Step: step})
+		result, _, _, err = l.api.QueryRange(t.Context(), expr, v1.Range{Start: l.end.Add(-l.span), End: l.end, Step: step})
 	}
-	return err
+	return result, err
 }

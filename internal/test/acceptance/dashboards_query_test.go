@@ -107,7 +107,7 @@ func readsOf(expr string, recorded map[string]string) []string {
 type view map[string]string
 
 // everything is what a page shows that was just opened.
-var everything = view{"cluster": ".*", "node": ".*", "guest": ".*", "pool": ".*", "vmid": ".*"}
+var everything = view{"cluster": ".*", "node": ".*", "guest": ".*", "pool": ".*", "vmid": ".*", "top_cpu": ".*", "top_memory": ".*", "ha_bars": ".*"}
 
 // fill puts in values for Grafana's variables: those of a Prometheus that scrapes as shipped, and a
 // graph of three hours. The pace makes them shorter, like those of the rules.

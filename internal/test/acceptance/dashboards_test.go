@@ -252,6 +252,9 @@ func (b *boards) proveVariables(t *testing.T) {
 			v[name] = value
 		}
 		for _, choice := range d.Variables {
+			if choice.Label == "" { // hidden, and no choice of the user
+				continue
+			}
 			expr, label := menuQuery(t, choice)
 			have, err := b.ask(t, b.fill(t, expr, v), time.Time{})
 			if err != nil {

@@ -126,7 +126,8 @@ func (p installedPager) startRelay(t *testing.T, notify []relay.Address) {
 // counts something the same number.
 func compareDashboards(t *testing.T, panels []shown, cluster, ofPager, ofStore string) {
 	t.Helper()
-	variables := strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "3h", "$cluster", cluster, "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
+	variables := strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "3h", "$cluster", cluster, "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
+		"$top_cpu", ".*", "$top_memory", ".*", "$ha_bars", ".*")
 	queries, withData := 0, 0
 	for _, s := range panels {
 		rows := func(url string) []string {

@@ -64,6 +64,29 @@ func TestAllDashboardPictures(t *testing.T) {
 	t.Run("package", func(t *testing.T) { drawAll(t, "package", playPackageDemo(t)) })
 }
 
+// TestNoTextIsCutWithFiveOrTwentyNodes draws each dashboard after the loss of a node into the directory QUORATE_ALL_PICTURES, with all rows
+// open. The script fails if the browser cuts a text. The subtests are named NODES/DASHBOARD/SCREEN.
+func TestNoTextIsCutWithFiveOrTwentyNodes(t *testing.T) {
+	dir := picturesDir(t, "QUORATE_ALL_PICTURES")
+	script := buildScript(t)
+	widths := map[string]int{"desktop": 1200, "phone": 390}
+
+	for _, nodes := range []int{5, 20} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			p := newPainter(t, script, playTokenDemoOf(t, nodes, 1))
+			for _, d := range dashboards.All() {
+				name := strings.TrimPrefix(d.UID, "quorate-")
+				for screen, width := range widths {
+					file := filepath.Join(dir, fmt.Sprintf("%s-%d-nodes-%s.png", name, nodes, screen))
+					t.Run(name+"/"+screen, func(t *testing.T) {
+						p.draw(t, name, tokenDemoLost+usualInterval, file, "--open", fmt.Sprint("--width=", width))
+					})
+				}
+			}
+		})
+	}
+}
+
 // playPackageDemo is playTokenDemo with the package on each node. It returns the Prometheus of the first pager.
 func playPackageDemo(t *testing.T) (e *engine) {
 	synctest.Test(t, func(t *testing.T) {

@@ -86,6 +86,7 @@ func (r panelReader) fill(expr string) string {
 	return strings.NewReplacer(
 		"$__rate_interval", "1m", "$__interval", usualInterval.String(), "$__range", r.span.String(),
 		"$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
+		"$top_cpu", ".*", "$top_memory", ".*", "$ha_bars", ".*",
 	).Replace(dashboards.Resolve(expr))
 }
 

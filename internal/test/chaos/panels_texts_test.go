@@ -90,7 +90,7 @@ func TestPanelsIgnoreTheOldValuesOfANodeWithoutQuorum(t *testing.T) {
 			"quorum: Node states":         "pve1 = online (green); pve2 = online (green); pve3 = down (red)",
 			"quorum: Links down":          "8 (orange); of 12",
 			"quorum: Votes":               "2; of 3",
-			"quorum: Nodes":               "2 pve1 = 1; 2 pve2 = 1; 4 pve3 = 1; …State pve3 = down (red)",
+			"quorum: Nodes":               "0 pve3 = 1; 4 pve1 = 1; 4 pve2 = 1; …State pve3 = down (red)",
 			"ha: Worst guest":             "OK (green)",
 			"ha: Failovers now":           "0",
 			"ha: Nodes":                   "pve1 = online (green); pve2 = online (green); pve3 = unknown (purple)",

@@ -23,11 +23,16 @@ const (
 
 // playTokenDemo returns the Prometheus of an exporter with only a token, after two migrations and the loss of a node in the demo's cluster.
 // No backup job selects its last withoutJob guests.
-func playTokenDemo(t *testing.T, withoutJob int) (e *engine) {
+func playTokenDemo(t *testing.T, withoutJob int) *engine {
+	return playTokenDemoOf(t, MinDemoNodes, withoutJob)
+}
+
+// playTokenDemoOf is playTokenDemo with any number of nodes.
+func playTokenDemoOf(t *testing.T, nodes, withoutJob int) (e *engine) {
 	b := coreAloneBundle(t)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(epoch()))
-		k := newWeek(b, sites.Demo(3), outsidePlain, 1, options{})
+		k := newWeek(b, sites.Demo(nodes), outsidePlain, 1, options{})
 		if err := k.planBackups(); err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ const { values: options } = parseArgs({
     out: { type: 'string' },
     to: { type: 'string', default: String(Math.floor(Date.now() / 1000)) }, // the end of the time range, as Unix time
     minutes: { type: 'string', default: '60' }, // the length of the time range
-    width: { type: 'string', default: '1400' },
+    width: { type: 'string', default: '1400' }, // below 769, the layout is that of a phone
     lines: { type: 'string', default: 'Infinity' }, // leaves out the panels that end below this line of Grafana's grid
     crop: { type: 'boolean', default: false }, // cuts the panels at that line instead, as a screen does
     open: { type: 'boolean', default: false }, // opens the collapsed rows
@@ -75,6 +75,10 @@ async function screenshot(url, page) {
     const uncaught = stderr.match(/Uncaught.*/);
     if (uncaught) {
       throw new Error(`the page has failed: ${uncaught[0]}`);
+    }
+    const cut = new Set(stderr.match(/(?<=cut text: ).*(?=", source)/g));
+    if (cut.size > 0) {
+      throw new Error(`these texts are cut:\n${[...cut].join('\n')}`);
     }
   } finally {
     await fs.rm(profile, { recursive: true, force: true, maxRetries: 3 });

@@ -3,6 +3,7 @@ const columns = 24;
 const lineHeight = 38;
 const gap = 8;
 const headerHeight = 40;
+const narrowestGrid = 769; // on a narrower screen, each panel has the whole width
 
 // rowsOf returns each row with its visible panels. In the JSON, only a collapsed row contains its panels.
 function rowsOf(panels, open) {
@@ -35,7 +36,7 @@ export function layOut(all, clusters, { width, lines, crop, open }) {
   for (const row of rowsOf(all, open).flatMap((r) => repeated(r, clusters))) {
     const inOrder = row.panels.toSorted((a, b) => a.gridPos.y - b.gridPos.y || a.gridPos.x - b.gridPos.x);
     for (const panel of [row, ...inOrder]) {
-      const { x, w, h } = panel.gridPos;
+      const { x, w, h } = width < narrowestGrid ? { ...panel.gridPos, x: 0, w: columns } : panel.gridPos;
       const y = Math.max(...bottoms.slice(x, x + w));
       bottoms.fill(y + h, x, x + w);
 

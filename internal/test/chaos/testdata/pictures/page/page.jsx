@@ -69,6 +69,22 @@ function Panel({ page, panel, frames }) {
   );
 }
 
+// reportCutTexts logs each title and each text of a table that is wider than its box. draw.mjs reads that log.
+function reportCutTexts() {
+  for (const box of document.querySelectorAll('h2, [role=cell], [role=columnheader]')) {
+    const texts = document.createTreeWalker(box, NodeFilter.SHOW_TEXT);
+    const { left, right } = box.getBoundingClientRect();
+    while (texts.nextNode()) {
+      const range = document.createRange();
+      range.selectNode(texts.currentNode);
+      const text = range.getBoundingClientRect();
+      if (text.width > 0 && (text.left < left - 1 || text.right > right + 1)) {
+        console.log(`cut text: ${box.closest('[data-panel]').dataset.panel}: ${texts.currentNode.data}`);
+      }
+    }
+  }
+}
+
 async function show(page) {
   Date.now = () => 1000 * page.range.to; // for texts such as "2 minutes ago"
   const frames = await Promise.all(page.panels.map(framesOf));
@@ -78,12 +94,13 @@ async function show(page) {
       <GlobalStyles />
       <h5 style={{ position: 'absolute', left: 8, top: 10 }}>{page.title}, {clock(page.range.from)} to {clock(page.range.to)}</h5>
       {page.panels.map((panel, i) => (
-        <div style={{ position: 'absolute', ...panel.box }}>
+        <div data-panel={panel.title} style={{ position: 'absolute', ...panel.box }}>
           <Panel page={page} panel={panel} frames={frames[i]} />
         </div>
       ))}
     </ThemeContext.Provider>,
   );
+  setTimeout(reportCutTexts, 2000); // of the browser's virtual time, which waits for the page
 }
 
 show(window.page);
