@@ -181,7 +181,7 @@ func checkWordOrder(t *testing.T, where string, c drawnColumn, s drawnSorting) {
 func TestNoTitleOrWordOfATableIsCut(t *testing.T) {
 	eachTable(t, func(where string, d drawn) {
 		for _, c := range d.columns(t) {
-			needs := map[string]int{c.title: textPixels(c.title)}
+			needs := map[string]int{c.title: textPixels(c.title) + titleMargin}
 			if slices.ContainsFunc(d.sortings(t), func(s drawnSorting) bool { return s.DisplayName == c.title }) {
 				needs[c.title] += sortArrow
 			}

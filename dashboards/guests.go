@@ -99,11 +99,13 @@ or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNo
 
 func guestTable() Panel {
 	const about = "All guests with their resource usage, those that are down first. " +
-		"Proxmox VE knows how full the root disk of a container is, but not the disk of a VM. " + aboutDownWords
+		"Proxmox VE knows how full the root disk of a container is, but not the disk of a VM. Size: of that disk. Backup: the age of the last good one. " + aboutDownWords
 	setting := func(expr string) string {
 		return `max by (cluster, id) (` + expr + ` and on (cluster, id) ` + chosenGuests + `)`
 	}
 	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
+	backup := lastBackupColumn(chosenGuests)
+	backup.Title = "Backup"
 
 	return table("Guests", about,
 		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests}, Key{Label: "cause", Title: "Why off", Texts: causeTexts}),
@@ -116,12 +118,12 @@ func guestTable() Panel {
 			Title: "Disk", Expr: setting(`pve_disk_usage_bytes / (pve_disk_size_bytes > 0)`), Unit: "percentunit",
 			Words: []Word{{0, "-", grey, ""}}, Plain: true, whole: true,
 		},
-		Column{Title: "Disk size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},
+		Column{Title: "Size", Expr: setting(`pve_disk_size_bytes`), Unit: "bytes"},
 		Column{Title: "Uptime", Expr: load(`pve_uptime_seconds`), Unit: "s", whole: true},
-		lastBackupColumn(chosenGuests),
+		backup,
 		Column{Expr: guestsWithNames},
 		Column{Expr: guestCauses},
-	).size(24, 14).none("unknown").descending("State").ascending("Guest")
+	).size(24, 14).none("unknown").descending("State").ascending("Name")
 }
 
 // guestsWithNames has the labels node and name for each chosen guest. Proxmox VE forgets the names on a lost node after 5 minutes, so

@@ -11,8 +11,9 @@ import (
 
 const (
 	cellPadding = 13 // pixels left and right of the text, and the border
-	sortArrow   = 22 // pixels beside the title of a column by which the table is sorted
-	barPixels   = 68 // the least width of a bar with its value
+	titleMargin = 6  // pixels for the margin of a title, and for its bolder font
+	sortArrow   = 18 // pixels beside the title of a column by which the table is sorted
+	barPixels   = 60 // the least width of a bar with its value
 )
 
 // textPixels estimates the width of a text in Grafana's font, Inter of 14 pixels.
@@ -41,7 +42,7 @@ func textPixels(text string) int {
 
 // columnPixels returns the width that a column of the table needs for its title and for each of the texts.
 func (p Panel) columnPixels(title string, texts []string) int {
-	widest := textPixels(title)
+	widest := textPixels(title) + titleMargin
 	if p.isSortedBy(title) {
 		widest += sortArrow
 	}
@@ -108,7 +109,7 @@ func exampleName(label string) string {
 		return "osd.100"
 	case "device":
 		return "nvme10n1"
-	case "storage", "pool":
+	case "storage":
 		return "Ceph, all OSDs"
 	}
 	return "fileserver1"
@@ -129,6 +130,9 @@ func (c Column) longTexts() []string {
 		number = "12.3 MB/s"
 	case "percentunit", "celsius":
 		number = "12.3%"
+		if c.whole {
+			number = "100%"
+		}
 	case "dateTimeFromNow":
 		number = "a few seconds ago"
 	case "time": // each letter of the format stands for a digit

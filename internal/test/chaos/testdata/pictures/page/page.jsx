@@ -71,7 +71,7 @@ function Panel({ page, panel, frames }) {
 
 // reportCutTexts logs each title and each text of a table that is wider than its box. draw.mjs reads that log.
 function reportCutTexts() {
-  for (const box of document.querySelectorAll('h2, [role=cell], [role=columnheader]')) {
+  for (const box of document.querySelectorAll('h2, [role=cell], [role=columnheader] button')) {
     const texts = document.createTreeWalker(box, NodeFilter.SHOW_TEXT);
     const { left, right } = box.getBoundingClientRect();
     while (texts.nextNode()) {
