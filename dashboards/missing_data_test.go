@@ -105,11 +105,11 @@ func TestALostNodeHasNoLoadAndNoRunningGuests(t *testing.T) {
 
 	var tests []exprTest
 	readsLoad := regexp.MustCompile(`pve_(cpu_usage_ratio|memory_usage_bytes|uptime_seconds)`)
-	for _, q := range queries() {
-		if readsLoad.MatchString(q.expr) {
-			tests = append(tests, exprTest{"sum(" + of(q.expr, "a") + ")", at(5), []sample{{"{}", 0.1}}})
+	eachQuery(func(expr string, _ When) {
+		if readsLoad.MatchString(expr) {
+			tests = append(tests, exprTest{"sum(" + of(expr, "a") + ")", at(5), []sample{{"{}", 0.1}}})
 		}
-	}
+	})
 	withoutRules(t, inputs, tests...)
 }
 

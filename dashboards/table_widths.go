@@ -13,7 +13,7 @@ const (
 	cellPadding = 13 // pixels left and right of the text, and the border
 	titleMargin = 6  // pixels for the margin of a title, and for its bolder font
 	sortArrow   = 18 // pixels beside the title of a column by which the table is sorted
-	barPixels   = 60 // the least width of a bar with its value
+	barPixels   = 58 // the least width of a bar with its value
 )
 
 // textPixels estimates the width of a text in Grafana's font, Inter of 14 pixels.
