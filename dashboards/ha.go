@@ -200,12 +200,13 @@ func failoverTimeRow() Row {
 }
 
 func haTable() Panel {
+	const longestState = string(pve.HAServiceRequestStartBalance)
 	guest := func(metric string) string {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"}` + withQuorum + `)`
 	}
 	return table("HA guests", "State and settings of each guest, as the HA manager has them. It shows the guest of an offline node as started until the node is fenced.",
 		guestKeys(
-			Key{Label: "state", Title: "State", values: []string{"started", "request_start_balance"}, Colours: map[string]string{"error": red, "fence": orange, "recovery": orange}},
+			Key{Label: "state", Title: "State", values: []string{longestState}, Colours: map[string]string{"error": red, "fence": orange, "recovery": orange}},
 			Key{Label: "node", Title: "Node", Link: uidGuests}, Key{Label: "requested", Title: "Requested"},
 		),
 		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, state) (pve_ha_state{CLUSTER, id=~"$guest", id!~"node/.+"} == 1` + withQuorum + `))`},
