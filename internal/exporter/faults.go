@@ -3,11 +3,14 @@ package exporter
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/privsep"
@@ -20,6 +23,10 @@ import (
 
 // faultsInterval is how often the corosync membership is read.
 const faultsInterval = time.Second
+
+// noteInterval is the shortest time between two writes of the running requests. Each write takes a whole block of the disk, so the nodes of
+// a round should share it.
+const noteInterval = 100 * time.Millisecond
 
 const unreadFaults = "cannot read all saved faults; the time and the guests of an earlier loss of a node may be unknown"
 
@@ -73,6 +80,9 @@ func (f *Config) openStore(ctx context.Context, s *Sources, root *privsep.Client
 	}
 
 	kept, err := store.Open(saved)
+	if f.StateDir != "" {
+		loadErr = errors.Join(loadErr, keepNote(ctx, kept, newTwinFiles(root, openRequests0, openRequests1)))
+	}
 	if cluster, isRemote := s.remote.(*remoteapi.Cluster); isRemote && f.StateDir != "" {
 		kept = s.stateOfCluster(ctx, kept, cluster, log)
 	}
@@ -90,6 +100,23 @@ func (f *Config) openStore(ctx context.Context, s *Sources, root *privsep.Client
 		log.Warn(unreadFaults, "err", err)
 	}
 	return kept
+}
+
+// keepNote gives the store the files of its note.
+func keepNote(ctx context.Context, kept *store.Store, files *twinFiles) error {
+	saved, err := files.load(ctx)
+
+	ctx = context.WithoutCancel(ctx)
+	pace := rate.NewLimiter(rate.Every(noteInterval), 1)
+	kept.KeepNote(saved, func(data []byte) error {
+		_ = pace.Wait(ctx) // fails only if ctx ends
+		return files.save(ctx, data)
+	})
+
+	if err != nil {
+		return fmt.Errorf("the running requests: %w", err)
+	}
+	return nil
 }
 
 // openFaults starts the fault tracker.

@@ -66,6 +66,8 @@ const (
 	readRing                                      // corosync.Snapshot, in which only members, quorum and Totem are current
 	openFaults0                                   // *os.File, one of the two files with the saved faults
 	openFaults1                                   // *os.File, the other one
+	openRequests0                                 // *os.File, one of the two files with the running requests to pvedaemon
+	openRequests1                                 // *os.File, the other one
 	readBackupRuns                                // watch.BackupRuns
 	readBackupVersion                             // uint64, changes whenever the result of readBackupRuns does
 	readBackupSetup                               // watch.BackupSetup
@@ -141,6 +143,8 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readAlerts:     f.alertsHandler(m),
 		openFaults0:    f.stateFile("faults.0"),
 		openFaults1:    f.stateFile("faults.1"),
+		openRequests0:  f.stateFile("requests.0"),
+		openRequests1:  f.stateFile("requests.1"),
 		openBackups0:   f.oldStateFile("backups.0"),
 		openBackups1:   f.oldStateFile("backups.1"),
 		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},

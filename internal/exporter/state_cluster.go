@@ -33,7 +33,7 @@ func (s *Sources) stateOfCluster(ctx context.Context, kept *store.Store, cluster
 		isChecked = err == nil && choice.Quorate
 		if isChecked && !kept.SetCluster(choice.Members) {
 			log.Warn("the saved state is of another cluster, and is dropped", "cluster", choice.Members.Name, "node", choice.Members.Node)
-			kept, _ = store.Open(nil) // never fails
+			kept, _ = kept.Empty() // if the note cannot be written, the next request to a node reports that
 		}
 	}
 

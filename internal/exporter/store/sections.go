@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"time"
@@ -137,4 +138,20 @@ func (r Record) Save(data []byte) error {
 		return nil
 	}
 	return r.store.save()
+}
+
+// SaveLater replaces the record with a JSON text that is written with the next change, after maxSaveDelay, or at the end of Run.
+func (r Record) SaveLater(data []byte) {
+	s := r.store
+	s.mu.Lock()
+	if s.delayedSince.IsZero() && !bytes.Equal(data, r.section.data) {
+		s.delayedSince = time.Now()
+	}
+	r.section.data = data
+	hasStopped := s.hasStopped
+	s.mu.Unlock()
+
+	if hasStopped {
+		_ = s.save() // the data may be lost
+	}
 }

@@ -4,6 +4,8 @@
 // The format is one JSON object. It has the keys of the fault tracker, and the key "sections" with one entry for each other part. Older
 // releases ignore that key. A part whose format changes gets a new name.
 //
+// The note is stored apart from that object. It has the running requests to pvedaemon, so it changes often, and is small.
+//
 // The package opens no file. Run is the one loop that saves.
 package store
 
@@ -11,6 +13,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +28,8 @@ const (
 	formatVersion = 1
 	// saveInterval is how often Run looks for changes.
 	saveInterval = time.Second
+	// maxSaveDelay is how long the data of SaveLater waits for another change.
+	maxSaveDelay = time.Hour
 )
 
 // A part is something whose state is saved. Memory must be safe for concurrent use. If it returns nil, the section stays as it is.
@@ -49,13 +54,16 @@ type section struct {
 // A Store has the sections of one exporter. All parts must be added before Run begins. From then on, it is safe for concurrent use.
 type Store struct {
 	write func([]byte) error // nil without SaveWith
+	note  note
 
-	mu        sync.Mutex
-	isSaved   bool // the last write has the data of all sections
-	isDropped bool
-	tracker   *faults.Tracker // nil without NewTracker
-	top       section         // that of the tracker
-	sections  map[string]*section
+	mu           sync.Mutex
+	isSaved      bool      // the last write has the data of all sections, except that of SaveLater
+	delayedSince time.Time // of the first SaveLater after the last write, or zero
+	hasStopped   bool      // Run has ended
+	isDropped    bool
+	tracker      *faults.Tracker // nil without NewTracker
+	top          section         // that of the tracker
+	sections     map[string]*section
 }
 
 // Open returns a Store that continues from the result of Bytes, which can be empty. If that is damaged, it returns an error together with
@@ -126,6 +134,10 @@ func (s *Store) Run(ctx context.Context, report func(error)) {
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, saveInterval) {
 		report(s.save())
 	}
+
+	s.mu.Lock()
+	s.hasStopped = true
+	s.mu.Unlock()
 	report(s.save())
 }
 
@@ -134,8 +146,13 @@ func (s *Store) save() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	if !s.delayedSince.IsZero() && (s.hasStopped || time.Since(s.delayedSince) >= maxSaveDelay) {
+		s.isSaved = false
+	}
+
 	err := s.update()
 	if err == nil && !s.isSaved {
+		s.delayedSince = time.Time{}
 		var data []byte
 		if data, err = s.encode(); err == nil {
 			err = s.write(data)
@@ -143,6 +160,9 @@ func (s *Store) save() error {
 	}
 
 	s.isSaved = err == nil
+	if s.isDropped {
+		err = errors.Join(err, s.note.drop())
+	}
 	if s.tracker != nil {
 		s.tracker.SetUnsaved(!s.isSaved)
 	}

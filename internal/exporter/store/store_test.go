@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -150,3 +151,47 @@ func TestEachChangeIsSavedOnceAndAFailedSaveIsRepeated(t *testing.T) {
 }
 
 func stateAt(at time.Time) cluster.State { return cluster.State{At: at} }
+
+func TestANoteAndADelayedRecordCostNoWriteOfTheState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := mustOpen(t, "")
+		written := make(chan string, 100)
+		s.SaveWith(func(data []byte) error { written <- string(data); return nil })
+		s.KeepNote(nil, func(data []byte) error { written <- string(data); return nil })
+		expect := func(after time.Duration, want ...string) {
+			t.Helper()
+			time.Sleep(after)
+			synctest.Wait()
+
+			var got []string
+			for len(written) > 0 {
+				got = append(got, <-written)
+			}
+			if !slices.Equal(got, want) {
+				t.Fatalf("wrote %q, want %q", got, want)
+			}
+		}
+
+		record := s.Record("r")
+		ctx, stop := context.WithCancel(t.Context())
+		go s.Run(ctx, func(error) {})
+		expect(time.Minute, `{"version":1,"sections":{}}`)
+
+		if err := record.SaveNote([]byte("note")); err != nil {
+			t.Fatal(err)
+		}
+		record.SaveLater([]byte("1"))
+		expect(maxSaveDelay-time.Minute, "note")
+
+		record.SaveLater([]byte("2"))
+		expect(2*time.Minute, `{"version":1,"sections":{"r":2}}`)
+		expect(2 * maxSaveDelay)
+
+		record.SaveLater([]byte("3"))
+		stop()
+		expect(0, `{"version":1,"sections":{"r":3}}`)
+
+		record.SaveLater([]byte("4"))
+		expect(0, `{"version":1,"sections":{"r":4}}`)
+	})
+}

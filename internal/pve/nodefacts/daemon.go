@@ -25,7 +25,7 @@ func daemonLanes() []Lane { return []Lane{OfSystemd, OfDisks} }
 
 // askDaemon reads the due facts that take a worker of pvedaemon, one after the other.
 func (r *Reader) askDaemon(ctx context.Context, n Node) {
-	defer func() { _ = r.save() }() // if a hold stays in the Store, that is safe, and the next request reports the error
+	defer r.saveRound()
 
 	r.lookForRestartTask(ctx, n.Name)
 

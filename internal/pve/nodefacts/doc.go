@@ -10,7 +10,7 @@
 // the client has disconnected. If all workers are blocked, logins to the node's web interface and API fail. So:
 //
 //   - A node gets one such request at a time, and only just after its pvedaemon has answered a request that runs no program.
-//   - A request is recorded in the Store before it is sent. Until it is answered, it counts as a blocked worker, also after a restart.
+//   - A request is recorded in the note of the Store before it is sent. Until it is answered, it counts as a blocked worker, also after a restart.
 //     A node with two such requests gets no further one.
 //   - A request that got no answer closes its Lane for that node.
 //   - If it was cut off, or the exporter was killed before the answer, it is sent once more after some minutes, and an answer opens

@@ -3,6 +3,7 @@ package nodefacts
 import (
 	"context"
 	"encoding/json"
+	"reflect"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -40,6 +41,8 @@ type Fact[T any] struct {
 	IsOutdated func(n Node, last T, readAt time.Time) bool
 	// EveryAfter returns the interval after a certain value of a node, or 0 for Every. It can be nil.
 	EveryAfter func(Node, T) time.Duration
+	// IsAlike reports whether two values differ only in a measurement, which need not be saved at once. nil means that they must be equal.
+	IsAlike func(a, b T) bool
 	// RunByPVEStatd reports whether the node's report shows that pvestatd has completed the program of this fact. It can be nil.
 	RunByPVEStatd func(Node) bool
 	// RunsLVM is set if the request runs a command of LVM, which hangs with a SAN.
@@ -57,6 +60,8 @@ const (
 	dueSlack = 2 * time.Second
 	// joinShare is the part of its interval by which a fact is read early if its node is asked anyway. So the facts share one probe.
 	joinShare = 10
+	// rareInterval is the interval above which a kill must not cause a second read. So the time of such a read is saved at once.
+	rareInterval = time.Hour
 )
 
 // A Reading is the last value that a node has given.
@@ -231,13 +236,36 @@ func (v *Values[T]) read(ctx context.Context, api pve.API, n Node, now time.Time
 
 func (v *Values[T]) keep(n Node, value T, now time.Time) {
 	next := &reading[T]{Value: value, Read: moment{At: now, Uptime: n.Uptime}}
-	if last := v.byNode[n.Name]; last != nil {
+	last := v.byNode[n.Name]
+	if last != nil {
 		next.faultAt = last.faultAt
 	}
 	if v.interval(n, value) < v.fact.Every {
 		next.faultAt = now
 	}
+
 	v.byNode[n.Name] = next
+	if !v.isRepetition(last, value) {
+		v.noteChange()
+	}
+}
+
+// isRepetition reports whether a new value tells the next exporter nothing that the last reading does not, which can be nil.
+func (v *Values[T]) isRepetition(last *reading[T], value T) bool {
+	switch {
+	case last == nil, last.Read.At.IsZero(), last.Read.HasEnded, v.fact.Every > rareInterval:
+		return false
+	case v.fact.IsAlike != nil:
+		return v.fact.IsAlike(last.Value, value)
+	}
+	return reflect.DeepEqual(last.Value, value)
+}
+
+// noteChange lets the next save write the state.
+func (v *Values[T]) noteChange() {
+	if v.fact.Lane != InProxy {
+		v.reader.changes++
+	}
 }
 
 func (v *Values[T]) fail(node string, now time.Time, err error) {
@@ -278,8 +306,10 @@ func (v *Values[T]) follow(nodes map[string]Node) {
 			v.byNode[name] = &reading[T]{Value: last.Value, Read: last.Read}
 		case !isMember, isUnwanted:
 			delete(v.byNode, name)
-		case n.hasBootedSince(last.Read):
+			v.noteChange()
+		case !last.Read.HasEnded && n.hasBootedSince(last.Read):
 			last.Read.HasEnded = true
+			v.noteChange()
 		}
 	}
 }

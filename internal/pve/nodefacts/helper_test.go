@@ -16,6 +16,9 @@ import (
 type memoryStore struct {
 	mu        sync.Mutex
 	data      []byte
+	later     []byte // replaces data, unless the exporter is killed
+	note      []byte
+	saves     int // of data
 	isMissing bool
 	err       error
 }
@@ -25,6 +28,9 @@ func (s *memoryStore) IsLasting() bool { return !s.isMissing }
 func (s *memoryStore) Load() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.later != nil {
+		return s.later
+	}
 	return s.data
 }
 
@@ -33,8 +39,40 @@ func (s *memoryStore) Save(data []byte) error {
 	defer s.mu.Unlock()
 	if s.err == nil {
 		s.data = data
+		s.later = nil
+		s.saves++
 	}
 	return s.err
+}
+
+func (s *memoryStore) SaveLater(data []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil {
+		s.later = data
+	}
+}
+
+func (s *memoryStore) LoadNote() []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.note
+}
+
+func (s *memoryStore) SaveNote(data []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil {
+		s.note = data
+	}
+	return s.err
+}
+
+// afterKill returns what is on the disk now.
+func (s *memoryStore) afterKill() *memoryStore {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return &memoryStore{data: s.data, note: s.note}
 }
 
 type lockedBuffer struct {

@@ -165,11 +165,11 @@ func (a spyAPI) GetOnce(ctx context.Context, path string, out any) error {
 // killInRequest plays until pve2 gets a request whose path has a text, for at most 15 minutes. Then an exporter starts that has only what
 // was stored when that request was sent. It reports whether there was such a request.
 func (s *site) killInRequest(text string) bool {
-	var atKill []byte
+	var atKill *memoryStore
 	api := s.api
 	s.api = spyAPI{api, func(path string) {
 		if strings.Contains(path, text) && atKill == nil {
-			atKill = s.store.Load()
+			atKill = s.store.afterKill()
 		}
 	}}
 	s.restart()
@@ -178,7 +178,7 @@ func (s *site) killInRequest(text string) bool {
 	}
 
 	if atKill != nil {
-		s.store = &memoryStore{data: atKill}
+		s.store = atKill
 	}
 	s.api = api
 	s.restart()

@@ -34,13 +34,15 @@ type Reader struct {
 	store    Store // nil without a state directory
 	observed chan struct{}
 
-	saving sync.Mutex // keeps the saves in the order of their contents
-	saved  []byte
+	saving       sync.Mutex // keeps the saves in the order of their contents
+	savedNote    []byte
+	savedOutline outline
 
 	mu      sync.Mutex
 	nodes   map[string]Node
 	busy    map[route]bool
 	holds   []*hold // the oldest first
+	changes uint64  // counts the changes of readings that are saved at once
 	logs    map[nodeLane]*source.ChangeLog
 	omitted map[nodeTask]omission // at the last scrape
 

@@ -14,9 +14,12 @@ import (
 // A frozenStore has the section of a stored state, and drops each save.
 type frozenStore []byte
 
-func (frozenStore) IsLasting() bool   { return true }
-func (s frozenStore) Load() []byte    { return s }
-func (frozenStore) Save([]byte) error { return nil }
+func (frozenStore) IsLasting() bool       { return true }
+func (s frozenStore) Load() []byte        { return s }
+func (frozenStore) Save([]byte) error     { return nil }
+func (frozenStore) SaveLater([]byte)      {}
+func (frozenStore) LoadNote() []byte      { return nil }
+func (frozenStore) SaveNote([]byte) error { return nil }
 
 // In this state, smartctl hangs on pve2, and pve1 has a failing disk and a degraded pool.
 func TestStoredFactsOpenWhole(t *testing.T) {

@@ -19,6 +19,14 @@ const fullMetadata = 0.8
 
 func (p ThinPool) isNearlyFull() bool { return p.Metadata > fullMetadata }
 
+// isAlike reports whether two readings are of one pool, and differ by less than its alert shows: whole percent, once it is nearly full.
+func (p ThinPool) isAlike(other ThinPool) bool {
+	if p.Name != other.Name || p.isNearlyFull() != other.isNearlyFull() {
+		return false
+	}
+	return !p.isNearlyFull() || int(100*p.Metadata) == int(100*other.Metadata)
+}
+
 // ThinPools returns the fact of `lvs`, for nodes with a storage in a thin pool.
 func ThinPools() Fact[[]ThinPool] {
 	return Fact[[]ThinPool]{
@@ -38,6 +46,7 @@ func ThinPools() Fact[[]ThinPool] {
 			}
 			return 0
 		},
+		IsAlike: func(a, b []ThinPool) bool { return slices.EqualFunc(a, b, ThinPool.isAlike) },
 		RunsLVM: true,
 		// For the status of such a storage, pvestatd runs the same command over all volume groups.
 		RunByPVEStatd: func(n Node) bool { return n.Storages["lvmthin"] },

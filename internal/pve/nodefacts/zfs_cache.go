@@ -41,6 +41,7 @@ func zfsCaches(r *Reader) Fact[map[string]ZFSCache] {
 		Every: 5 * time.Minute,
 		Read:  histories.read,
 
+		IsAlike:     func(_, _ map[string]ZFSCache) bool { return true }, // only a recent size is used
 		IsOfCluster: true,
 		Wanted:      func(n Node) bool { return n.Name == histories.chosen() },
 		Unwanted:    "another node gives it for all nodes",
