@@ -137,7 +137,7 @@ func (f *Config) openNetwork(s *Sources, root *privsep.Client, m machine, log *s
 		w.readCeph = func(ctx context.Context) (ceph.Snapshot, error) {
 			snapshot, err := read(ctx)
 			w.noteHosts(snapshot.Hosts())
-			w.prober.NoteListening(ctx, snapshot.Listening(), time.Now())
+			w.prober.NoteListening(ctx, snapshot.Listening(), snapshot.ReadAt)
 			return snapshot, err
 		}
 		s.Ceph = w.readCeph

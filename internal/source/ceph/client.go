@@ -33,6 +33,7 @@ type Client struct {
 	monitors monReader
 	manager  mgrReader
 	mgrHangs atomic.Bool // the last read of the manager timed out
+	shared   sharedSnapshot
 
 	tried   chan struct{} // closed after the first attempt to connect
 	dropped chan struct{} // receives a value when the connection cannot be used any more
@@ -69,6 +70,12 @@ func (c *Client) Stats() []*source.Stats { return []*source.Stats{c.mon, c.mgr} 
 //
 // If the first attempt to connect fails with one of the kinds in fatal, Run returns the error. After any other error, it tries again.
 func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
+	var reads sync.WaitGroup
+	defer reads.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	reads.Go(func() { c.readOnTheClock(ctx) })
+
 	logged := ""
 	for first := true; ctx.Err() == nil; first = false {
 		conn, err := c.connect(ctx)
@@ -142,11 +149,21 @@ func (c *Client) drop(conn conn, err error) {
 }
 
 // Ceph returns the state of the cluster. If it returns an error, the Snapshot still has the parts that could be read. The error is
-// ErrNotConfigured if this machine does not use Ceph.
+// ErrNotConfigured if this machine does not use Ceph. The state of a quiet cluster can be 15 s old.
 //
 // Right after the start, the method waits until Run has made its first attempt to connect. After that, it fails at once if there is no
 // connection.
 func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
+	if s, ok := c.shared.get(); ok {
+		return s, nil
+	}
+	return c.read(ctx)
+}
+
+// read asks the cluster, and offers the result to later scrapes.
+func (c *Client) read(ctx context.Context) (s Snapshot, err error) {
+	defer func() { c.shared.put(s, err) }()
+
 	select {
 	case <-c.tried:
 	case <-ctx.Done():
@@ -165,7 +182,9 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 	}
 
 	mon, err := c.monCalls.Do(ctx, func() (MonPart, error) {
+		began := time.Now()
 		p, err := c.monitors.read(conn)
+		p.readAt = began
 		if errors.Is(err, ErrTimeout) || errors.Is(err, ErrNotConnected) {
 			c.drop(conn, err)
 		}

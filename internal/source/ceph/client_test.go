@@ -120,12 +120,12 @@ func TestUnchangedMapsAreReadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := healthy()
 		c := connected(t, f)
-		if _, err := read(t, c); err != nil {
+		if _, err := c.read(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		f.forget()
 		time.Sleep(maxIdleAge)
-		if _, err := read(t, c); err != nil {
+		if _, err := c.read(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if mon, mgr := f.total(); mon != 2 || mgr != 6 {
@@ -138,13 +138,13 @@ func TestUnchangedMapsAreReadOnce(t *testing.T) {
 			{"manager", "mgr stat", `"epoch":5`, `"epoch":6`, "mgr dump mgr metadata"},
 		} {
 			f.set(tt.cmd, nil)
-			_, _ = read(t, c)
+			_, _ = c.read(t.Context())
 			f.edit(t, tt.cmd, tt.old, tt.new)
 			if tt.cmd == "mgr stat" {
 				time.Sleep(maxSharedAge)
 			}
 			f.forget()
-			if _, err := read(t, c); err != nil {
+			if _, err := c.read(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			for cmd := range f.sent {

@@ -10,6 +10,6 @@
 //
 // The state of a PG, such as "active+clean", consists of state bits, such as "clean". The usual state is the one that most PGs have.
 //
-// The caller owns the goroutine of Client.Run, which connects and reconnects. Each part is read in the goroutine of a source.Flight,
-// so a hung manager does not block the reading of the monitors.
+// The caller owns the goroutine of Client.Run, which connects and reconnects. Run has a second one, which reads a quiet cluster at each full
+// 15 s of the clock. Each part is read in the goroutine of a source.Flight, so a hung manager does not block the reading of the monitors.
 package ceph

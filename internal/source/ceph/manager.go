@@ -163,7 +163,7 @@ type mgrReader struct {
 	repairs   recentAnswer[poolDump]
 }
 
-// A clusterState has the values that are read anew in each scrape. When they change, the mgrReader discards its saved statistics, because
+// A clusterState has the values that each read gets anew. When they change, the mgrReader discards its saved statistics, because
 // old statistics could contradict the new state.
 type clusterState struct {
 	health Health

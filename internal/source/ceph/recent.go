@@ -6,18 +6,23 @@ import "time"
 //
 // Each command makes an audit entry (Monitor::handle_command), and a command for the manager makes a second one
 // (DaemonServer::_handle_command). Each monitor writes each entry to its database several times, whatever the log level is. To keep these
-// writes low, scrapes reuse some answers. `status` is never reused: only a new answer shows that the monitors have quorum.
+// writes low, scrapes reuse answers. An entry also causes a commit unless one is pending (PaxosService::should_propose). So an answer ends at
+// a full interval of the clock, and all nodes ask again at the same moment.
 const (
-	// maxSharedAge lets the Prometheus servers of several pagers share an answer. It is below their scrape interval of 15 s, so no server
-	// gets the same answer twice. It is above two thirds of that interval. So with three servers, the first scrape of each interval sends
-	// the command and the other two reuse its answer, however the scrapes are spread.
-	maxSharedAge = 12 * time.Second
+	// maxSharedAge is the usual scrape interval. So the Prometheus servers of several pagers share an answer, and each gets it once.
+	maxSharedAge = 15 * time.Second
 	// maxIdleAge is for answers that change seldom or slowly while `status` and `pg stat` stay the same.
-	maxIdleAge = 57 * time.Second
+	maxIdleAge = time.Minute
 	// maxMapAge is for the maps, which are otherwise read only when an epoch changes. The epochs are not always enough: a monitor can
 	// report a new election before it has stored the new metadata of the monitors.
 	maxMapAge = 15 * time.Minute
 )
+
+// isCurrent reports whether the clock is still in the interval in which a command was sent. A clock that is set back does not prolong it.
+func isCurrent(sentAt time.Time, interval time.Duration) bool {
+	now := time.Now()
+	return now.Sub(sentAt) < interval && now.Truncate(interval).Equal(sentAt.Truncate(interval))
+}
 
 // A recentAnswer is the last answer to a command, kept for reuse. The zero value has no answer.
 type recentAnswer[T any] struct {
@@ -25,9 +30,9 @@ type recentAnswer[T any] struct {
 	answer *T
 }
 
-// get returns the last answer if it is younger than maxAge. Otherwise it sends the command, and returns nil if that fails.
+// get returns the last answer if it is current. Otherwise it sends the command, and returns nil if that fails.
 func (a *recentAnswer[T]) get(r *reading, c Command, maxAge time.Duration) *T {
-	if a.answer == nil || time.Since(a.sentAt) >= maxAge {
+	if a.answer == nil || !isCurrent(a.sentAt, maxAge) {
 		a.sentAt = time.Now()
 		a.answer = get[T](r, c)
 	}
@@ -42,8 +47,8 @@ type settlingAnswer[T any] struct {
 	last    recentAnswer[T]
 }
 
-// get returns the answer to the command. In about the first minute after a reset (maxIdleAge), it reuses an answer only if that is younger
-// than maxSharedAge. After that, the cluster counts as settled, and an answer may be as old as maxIdleAge.
+// get returns the answer to the command. In about the first minute after a reset (maxIdleAge), it reuses an answer for up to
+// maxSharedAge. After that, the cluster counts as settled, and an answer may be as old as maxIdleAge.
 func (a *settlingAnswer[T]) get(r *reading, c Command) *T {
 	if a.firstAt.IsZero() {
 		a.firstAt = time.Now()

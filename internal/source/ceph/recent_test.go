@@ -2,7 +2,6 @@ package ceph
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
 	"strings"
 	"syscall"
@@ -18,34 +17,6 @@ func mustRead(t *testing.T, c *Client) Snapshot {
 		t.Fatal(err)
 	}
 	return s
-}
-
-func TestThreePagersShareStatisticsAtAnyPhase(t *testing.T) {
-	want := map[string]int{
-		"status": 12, "pg stat": 12,
-		"df": 4, "osd perf": 4,
-		"mgr stat": 1, "osd df": 1, "osd pool stats": 1, "pg dump pools": 1,
-	}
-	for first := range 15 {
-		for second := range 15 - first {
-			synctest.Test(t, func(t *testing.T) {
-				f := healthy()
-				c := connected(t, f)
-				for range 4 { // minutes, of which the last one counts
-					f.forget()
-					for range 4 {
-						for _, pause := range []int{first, second, 15 - first - second} {
-							mustRead(t, c)
-							time.Sleep(time.Duration(pause) * time.Second)
-						}
-					}
-				}
-				if !maps.Equal(f.sent, want) {
-					t.Errorf("pauses of %d s and %d s: sent %v in a minute", first, second, f.sent)
-				}
-			})
-		}
-	}
 }
 
 func TestAChangeOfTheClusterEndsTheSharing(t *testing.T) {

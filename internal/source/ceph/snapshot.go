@@ -11,6 +11,8 @@ type Snapshot struct {
 	Mon    MonPart
 	HasMgr bool // the active manager answered
 	Mgr    MgrPart
+	// ReadAt is when a Client has asked the monitors. That can be 15 s before the call that returns the Snapshot.
+	ReadAt time.Time
 }
 
 // MonPart is the part of a Snapshot that is read from the monitors. A map that could not be read is nil.
@@ -22,7 +24,8 @@ type MonPart struct {
 	OSDMap  *OSDMap
 	FSMap   *FSMap
 
-	incomplete error // the errors of the commands that failed; nil if all fields were read
+	readAt     time.Time // zero without a Client
+	incomplete error     // the errors of the commands that failed; nil if all fields were read
 }
 
 // MgrPart is the part of a Snapshot that is read from the active manager. A field that could not be read is nil.
@@ -60,5 +63,6 @@ func Read(c Commander) (Snapshot, error) {
 }
 
 func newSnapshot(mon MonPart, mgr MgrPart, mgrErr error) (Snapshot, error) {
-	return Snapshot{HasMon: true, Mon: mon, HasMgr: mgrErr == nil, Mgr: mgr}, errors.Join(mon.incomplete, mgr.incomplete, mgrErr)
+	s := Snapshot{HasMon: true, Mon: mon, HasMgr: mgrErr == nil, Mgr: mgr, ReadAt: mon.readAt}
+	return s, errors.Join(mon.incomplete, mgr.incomplete, mgrErr)
 }
