@@ -50,6 +50,8 @@ type Options struct {
 	// quorum: 0 answers at once, 1 waits as long as the real one.
 	DelayScale float64
 	Watchdog   bool // resets a node with an active LRM 60 s after it lost quorum
+	// RealConnections closes connections as pveproxy does, and resumes no TLS session. The handshakes would slow most tests down.
+	RealConnections bool
 	// HAPace is how many times faster the HA manager works: its rounds, its delay before fencing and its locks. More than 10 is
 	// no faster, because the clock ticks in seconds.
 	HAPace   int

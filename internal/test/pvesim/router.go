@@ -45,7 +45,17 @@ func (n *node) answer(req *http.Request, body string) (r reply) {
 		r = q.reply(data, refused)
 		rule.change(&r)
 	}
-	c.record(Call{Node: n.id, Method: req.Method, Path: path, Query: query, Status: r.status, Identity: q.id.name()})
+
+	number := countOnConnection(req)
+	record := Call{Node: n.id, Method: req.Method, Path: path, Query: query, Status: r.status, Identity: q.id.name()}
+	record.IsForwarded = q.n != n
+	record.IsNewConnection = number == 1
+	if q.m != nil {
+		record.Route = q.m.Path
+	}
+	c.record(record)
+
+	r.closes = c.opt.RealConnections && (record.PassesDaemon() || number >= requestsPerConnection)
 	if c.countRequest() {
 		r.fault = &Rule{LoseReply: true}
 	}

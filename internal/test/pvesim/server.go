@@ -30,6 +30,10 @@ type Call struct {
 	Query    string
 	Status   int
 	Identity string // "root@pam", "user@pve!token", "" when not authenticated
+
+	Route           string // Path as in the schema, such as /nodes/{node}/status; "" if the request was refused before that was known
+	IsForwarded     bool   // another node has answered
+	IsNewConnection bool   // it is the first request of its connection
 }
 
 // reply is an answer before it is sent.
@@ -39,6 +43,8 @@ type reply struct {
 	body   []byte
 	after  int   // seconds; Options.DelayScale applies
 	fault  *Rule // changes how the answer is sent
+
+	closes bool // the connection ends with it
 }
 
 // startAPI opens the port of the node's API. The cluster is locked.
@@ -50,11 +56,20 @@ func (n *node) startAPI() error {
 	api := &http.Server{
 		Handler: http.HandlerFunc(n.serveHTTP), BaseContext: func(net.Listener) context.Context { return n.c.ctx },
 		ErrorLog: log.New(io.Discard, "", 0), // failed TLS handshakes are part of the tests
+
+		ConnContext: withRequestCount,
 	}
-	secure := tls.NewListener(l, &tls.Config{
+	config := &tls.Config{
 		GetCertificate: n.nextCertificate, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}, // pveproxy has no HTTP/2
 		CurvePreferences: []tls.CurveID{tls.X25519}, // the default costs more time than all answers
-	})
+	}
+	if n.c.opt.RealConnections {
+		api.IdleTimeout = idleTimeout
+		config.SessionTicketsDisabled = true // each worker of pveproxy has its own keys, so most tickets are useless
+		config.CurvePreferences = nil
+	}
+
+	secure := tls.NewListener(l, config)
 	n.stopAPI = func() { // cuts open connections too, as a power loss does
 		_ = l.Close() // the port is free at once
 		_ = api.Close()
@@ -103,6 +118,9 @@ func (r reply) send(w http.ResponseWriter) {
 	}
 	w.Header().Set("Content-Type", "application/json;charset=UTF-8")
 	w.Header().Set("Content-Length", fmt.Sprint(len(r.body)))
+	if r.closes {
+		w.Header().Set("Connection", "close")
+	}
 	w.WriteHeader(r.status)
 	if r.fault.Truncate {
 		r.body = r.body[:len(r.body)/2] // net/http then closes the connection
@@ -110,10 +128,12 @@ func (r reply) send(w http.ResponseWriter) {
 	_, _ = w.Write(r.body) // the client may be gone
 }
 
-// record keeps the last 20,000 requests, because a demo runs for days.
-func (c *Cluster) record(r Call) { c.calls = append(c.calls[max(0, len(c.calls)-20000):], r) }
+// KeptCalls limits the requests that a cluster remembers, because a demo runs for days.
+const KeptCalls = 20000
 
-// Calls returns the last requests, oldest first, 20,000 at most.
+func (c *Cluster) record(r Call) { c.calls = append(c.calls[max(0, len(c.calls)-KeptCalls):], r) }
+
+// Calls returns the last requests, oldest first.
 func (c *Cluster) Calls() []Call {
 	return read(c, func() []Call { return append([]Call(nil), c.calls...) })
 }
