@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/parallel"
 )
@@ -16,6 +17,8 @@ import (
 type Failover struct {
 	FailoverConfig
 	Offers
+	// GuestsReadAt is when the oldest configuration of an HA guest was read. Only an exporter with a token sets it; the others read all at once.
+	GuestsReadAt time.Time `json:",omitzero"`
 }
 
 // A FailoverConfig is the part of a Failover that is in the configuration of the cluster.

@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
-	"net/http"
 	"slices"
 )
 
@@ -52,27 +50,20 @@ func (m Members) OnlineNodes() map[string]bool {
 	return online
 }
 
-// ReadOnlineNodes returns for each node whether it is online, from the resources. They have the same list of pmxcfs as /cluster/status.
-// An online node has the status "unknown" there if its pvestatd reports nothing.
-func ReadOnlineNodes(ctx context.Context, api API) (map[string]bool, error) {
-	const path = "/cluster/resources?type=node"
-	rows, err := ReadOften[[]struct{ Node, Status string }](ctx, api, path)
-	if err != nil {
-		return nil, err
-	}
-
-	online := make(map[string]bool, len(rows))
-	for _, r := range rows {
-		switch r.Status {
-		case "online", "unknown":
+// OnlineNodesOf returns for each node among the resources whether it is online. They have the same list of pmxcfs as /cluster/status.
+// An online node has the status "unknown" there if its pvestatd reports nothing. A node with any other word is left out.
+func OnlineNodesOf(resources []Resource) map[string]bool {
+	online := map[string]bool{}
+	for i := range resources {
+		switch r := &resources[i]; {
+		case r.Type != "node":
+		case r.Status == "online", r.Status == "unknown":
 			online[r.Node] = true
-		case "offline":
+		case r.Status == "offline":
 			online[r.Node] = false
-		default:
-			return nil, requestError(http.MethodGet, path, fmt.Errorf("node %s has the unknown status %q", r.Node, r.Status))
 		}
 	}
-	return online, nil
+	return online
 }
 
 // ReadMembers reads the members from the API. Unlike Client.ClusterStatus, it returns no members if a row cannot be read.

@@ -20,6 +20,9 @@ func whatIfTable(s cluster.State, losses []forecast.Loss) table {
 		return t
 	}
 	t.Note = "What happens if one node fails now. The cluster survives if it keeps quorum and its data, and each HA guest starts again."
+	if s.Failover != nil && !s.Failover.GuestsReadAt.IsZero() {
+		t.Note += " A change of an HA guest in the last " + human.RoundedDuration(s.At.Sub(s.Failover.GuestsReadAt)) + " can be missing."
+	}
 
 	for _, l := range losses {
 		answer := forecast.AnswerOf(s, forecast.NodeFailure(s, l.Node), l)

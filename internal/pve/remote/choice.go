@@ -26,6 +26,20 @@ type Choice struct {
 
 // Choose returns the view that counts. If no node answers, the error has a *Failure for each URL.
 func (c *Cluster) Choose(ctx context.Context) (Choice, error) {
+	for {
+		choice, err := c.chooseNode(ctx)
+		if err != nil || !choice.isConfirmed() || c.confirmMembers(ctx, choice.View) {
+			return choice, err
+		}
+		if ctx.Err() != nil {
+			return Choice{}, fmt.Errorf("no URL of the API has answered in time: %w", ctx.Err())
+		}
+		c.dropChoice(choice.View) // the next one reads /cluster/status
+	}
+}
+
+// chooseNode is Choose for a caller that needs only a node with quorum. Which other nodes are online can be as old as statusLifetime.
+func (c *Cluster) chooseNode(ctx context.Context) (Choice, error) {
 	shared := c.choosing.DoChan("", func() (any, error) { return c.recentChoice() })
 	select {
 	case r := <-shared:
@@ -39,7 +53,7 @@ func (c *Cluster) Choose(ctx context.Context) (Choice, error) {
 func (c *Cluster) recentChoice() (Choice, error) {
 	c.mu.Lock()
 	choice, err := c.last, c.lastErr
-	isRecent := time.Since(c.lastAt) < choiceLifetime
+	isRecent := time.Since(c.lastAt) < choiceLifetime && !c.isLastDropped
 	first := c.first
 	c.mu.Unlock()
 	if isRecent {
@@ -52,6 +66,7 @@ func (c *Cluster) recentChoice() (Choice, error) {
 	defer c.mu.Unlock()
 	c.last, c.lastErr = choice, err
 	c.lastAt = time.Now()
+	c.isLastDropped = false
 	if choice.isQuorateMember() {
 		c.first = choice.index
 	}
@@ -124,6 +139,16 @@ func (c *Cluster) bestOf(views map[int]View) (Choice, error) {
 		return Choice{}, c.failuresOf(failed)
 	}
 	return best, nil
+}
+
+// dropChoice ends a confirmed choice whose members have changed. It does nothing if another caller has replaced that choice.
+func (c *Cluster) dropChoice(v View) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last.resources == v.resources {
+		c.isLastDropped = true
+		c.failedAt = time.Now()
+	}
 }
 
 // avoid makes the next choice begin with the endpoint after that of v, and read /cluster/status.

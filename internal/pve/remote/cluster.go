@@ -1,12 +1,14 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -22,21 +24,24 @@ type Cluster struct {
 	endpoints []*endpoint
 	choosing  singleflight.Group
 	rights    rightsCache
+	version   atomic.Pointer[knownVersion]
 	trust     trust
+	log       *slog.Logger
 	// hasProxyVariable is set if the environment names a proxy. None is used, so that a setting for the internet does not affect the API.
 	hasProxyVariable bool
 
-	mu           sync.Mutex
-	name         string // of the first cluster that has answered
-	first        int    // the index of the endpoint that is asked first
-	last         Choice
-	lastErr      error
-	lastAt       time.Time
-	failedAt     time.Time   // when a request to a chosen node last failed
-	resourcesErr error       // of the last read of the resources
-	members      pve.Members // of the last view with quorum
-	votes        voteState
-	deviceFails  map[string]bool // the nodes on which the requests for the quorum device fail again and again
+	mu            sync.Mutex
+	name          string // of the first cluster that has answered
+	first         int    // the index of the endpoint that is asked first
+	last          Choice
+	lastErr       error
+	lastAt        time.Time
+	isLastDropped bool        // last is not shared any more
+	failedAt      time.Time   // when a request to a chosen node last failed
+	resourcesErr  error       // of the last read of the resources
+	members       pve.Members // of the last view with quorum
+	votes         voteState
+	deviceFails   map[string]bool // the nodes on which the requests for the quorum device fail again and again
 }
 
 // New returns a Cluster for the endpoints of c. It sends nothing.
@@ -47,6 +52,7 @@ func New(c pve.Config) (*Cluster, error) {
 
 	cluster := &Cluster{
 		trust:            trust{config: c.TLS},
+		log:              cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
 		deviceFails:      map[string]bool{},
 		hasProxyVariable: os.Getenv("HTTPS_PROXY") != "" || os.Getenv("https_proxy") != "",
 	}

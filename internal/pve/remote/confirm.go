@@ -3,6 +3,8 @@ package remote
 import (
 	"context"
 	"maps"
+	"net/http"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -22,7 +24,7 @@ type knownStatus struct {
 	at      time.Time // zero if there is none
 }
 
-// readOrConfirm fills in a view. It reads /cluster/status, unless cheaper requests show that the last answer still holds.
+// readOrConfirm fills in a view. It reads /cluster/status, unless a cheaper request shows that the node still has quorum.
 // That request goes through pvedaemon, and pveproxy then closes the connection, so it costs about four times as much.
 func (c *Cluster) readOrConfirm(ctx context.Context, v *View) error {
 	e := c.endpoints[v.index]
@@ -54,8 +56,7 @@ func (c *Cluster) readStatus(ctx context.Context, v *View) error {
 	return err
 }
 
-// confirm takes over members, if the same node answers, it has quorum, and the same nodes are online and offline. After an error it
-// returns false, and /cluster/status decides.
+// confirm takes over members, if the same node answers, and has quorum. After an error it returns false, and /cluster/status decides.
 func (c *Cluster) confirm(ctx context.Context, v *View, members pve.Members) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
@@ -72,15 +73,72 @@ func (c *Cluster) confirm(ctx context.Context, v *View, members pve.Members) boo
 		return false
 	}
 
-	online, err := pve.ReadOnlineNodes(ctx, v.Client)
-	if err != nil || !maps.Equal(online, members.OnlineNodes()) {
-		return false
-	}
-
 	v.Members = members
 	v.Quorate = true
 	v.ha = ha
+	v.resources = &resourceRead{client: v.Client, done: make(chan struct{})}
 	return true
+}
+
+// confirmMembers reports whether the resources show the same nodes online and offline as a confirmed view. It returns false after an error.
+func (c *Cluster) confirmMembers(ctx context.Context, v View) bool {
+	v.resources.start(ctx)
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+
+	all, err := v.resources.result(ctx)
+	if err != nil || !maps.Equal(pve.OnlineNodesOf(all), v.Members.OnlineNodes()) {
+		return false
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members = v.Members
+	return true
+}
+
+// A resourceRead is one request for /cluster/resources. It confirms the members of a view, and is also the list of that scrape.
+type resourceRead struct {
+	client *pve.Client
+	once   sync.Once
+	done   chan struct{}
+	all    []pve.Resource
+	err    error
+}
+
+// start sends the request, unless another caller has. It ends with the deadline of ctx, but not if this caller leaves sooner.
+func (r *resourceRead) start(ctx context.Context) {
+	r.once.Do(func() {
+		deadline, hasDeadline := ctx.Deadline()
+		if !hasDeadline {
+			deadline = time.Now().Add(pve.DefaultTimeout)
+		}
+
+		go func() {
+			defer close(r.done)
+			ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+			defer cancel()
+			r.all, r.err = r.client.Resources(ctx)
+		}()
+	})
+}
+
+func (r *resourceRead) result(ctx context.Context) ([]pve.Resource, error) {
+	select {
+	case <-r.done:
+		return r.all, r.err
+	case <-ctx.Done():
+		return nil, &pve.Error{Kind: pve.Timeout, Method: http.MethodGet, Path: "/cluster/resources", Text: ctx.Err().Error()}
+	}
+}
+
+// readResources returns the resources as the node of the view lists them.
+func (v View) readResources(ctx context.Context) ([]pve.Resource, error) {
+	if !v.isConfirmed() {
+		return v.Client.Resources(ctx)
+	}
+	v.resources.start(ctx)
+	return v.resources.result(ctx)
 }
 
 // isConfirmed reports whether the view was made without /cluster/status. It does not show then that the node's pvedaemon works.

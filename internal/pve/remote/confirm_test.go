@@ -24,12 +24,12 @@ func awaitConfirmed(t *testing.T, c *Cluster) (choice Choice) {
 	return choice
 }
 
-// wantView checks the view that the next scrape gets from the first URL.
+// wantView checks the view that the next scrape gets.
 func wantView(t *testing.T, c *Cluster, want string) {
 	t.Helper()
-	v := c.currentView(0)
-	if got := fmt.Sprintf("%s quorate=%t %v", v.Members.Node, v.Quorate, v.Members.OnlineNodes()); got != want || v.Err != nil {
-		t.Errorf("got %s, %v; want %s", got, v.Err, want)
+	v, err := chooseAnew(t, c)
+	if got := fmt.Sprintf("%s quorate=%t %v", v.Members.Node, v.Quorate, v.Members.OnlineNodes()); got != want || err != nil {
+		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }
 

@@ -2,12 +2,13 @@
 //
 // Each node answers with its own view. A node without quorum repeats what it knew before the loss, and shows the others as offline. So
 // each read first chooses a node (Cluster.Choose), and one with quorum counts. In a healthy cluster, only one URL gets the requests
-// of a scrape. Cluster.Run checks the others in turn.
+// about the cluster, and Cluster.Run checks the others in turn. A request for one node goes to the URL of that node, if it has one.
 //
-// A view comes from /cluster/status. While nothing changes, a choice only confirms the last view with cheaper requests. They show the
-// answering node, its quorum and the online nodes, so these are never old.
+// A view comes from /cluster/status. While nothing changes, a choice only confirms the last view with the requests that a scrape
+// needs anyway. They show the answering node, its quorum and the online nodes, so these are never old.
 //
 // A URL that does not work has a Failure. Its advice depends on the other URLs too, and Cluster.Run logs it in one line for all of them.
 //
-// A request for a node's view can outlast the read that started it, by at most viewTimeout. Cluster.Run ends all requests when it returns.
+// A request for a node's view can outlast the read that started it, by at most viewTimeout. One for the resources ends with the deadline
+// of that read. Cluster.Run ends all requests when it returns.
 package remote

@@ -16,7 +16,7 @@ func fromChosen[T any](ctx context.Context, c *Cluster, read func(*pve.Client, c
 
 // fromView calls read with the view of the chosen node.
 func fromView[T any](ctx context.Context, c *Cluster, read func(View) (T, error)) (T, error) {
-	choice, err := c.Choose(ctx)
+	choice, err := c.chooseNode(ctx)
 	if f, ok := errors.AsType[*Failure](err); ok && pve.IsKind(f, pve.Forbidden) {
 		return read(View{Client: f.client}) // a token without Sys.Audit can still have the right to see guests
 	}
@@ -48,10 +48,11 @@ func (c *Cluster) ClusterStatus(ctx context.Context) (pve.Members, error) {
 // It does the same if the URLs belong to different clusters, because the rows may then be of the wrong one.
 func (c *Cluster) Resources(ctx context.Context) ([]pve.Resource, error) {
 	var rightsErr error
-	all, err := fromChosen(ctx, c, func(client *pve.Client, ctx context.Context) ([]pve.Resource, error) {
-		all, err := client.Resources(ctx)
+	all, err := fromView(ctx, c, func(v View) ([]pve.Resource, error) {
+		all, err := v.readResources(ctx)
 		if err == nil {
-			rightsErr = c.rights.check(ctx, client)
+			c.rights.follow(all)
+			rightsErr = c.rights.check(ctx, v.Client)
 		}
 		return all, err
 	})
@@ -75,9 +76,29 @@ func (c *Cluster) HA(ctx context.Context) (pve.HA, error) {
 	})
 }
 
-// Version reads the version of the chosen node.
+// versionLifetime is how long the version of a node is not read again. No alert depends on it.
+const versionLifetime = 5 * time.Minute
+
+type knownVersion struct {
+	pve.Version
+	client *pve.Client
+	readAt time.Time
+}
+
+// Version returns the version of the chosen node.
 func (c *Cluster) Version(ctx context.Context) (pve.Version, error) {
-	return fromChosen(ctx, c, (*pve.Client).Version)
+	return fromView(ctx, c, func(v View) (pve.Version, error) {
+		if known := c.version.Load(); known != nil && known.client == v.Client && time.Since(known.readAt) < versionLifetime {
+			return known.Version, nil
+		}
+
+		began := time.Now()
+		version, err := v.Client.Version(ctx)
+		if err == nil {
+			c.version.Store(&knownVersion{Version: version, client: v.Client, readAt: began})
+		}
+		return version, err
+	})
 }
 
 // NotBackedUp returns the guests that no enabled backup job includes.
@@ -112,13 +133,34 @@ func (c *Cluster) Replication(ctx context.Context, node string) ([]pve.Replicati
 	})
 }
 
-// Do implements pve.API with the chosen node.
+// Do implements pve.API. A request for one node goes to its own URL if that works, and each other to the chosen node.
 func (c *Cluster) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
-	return c.withLastChosen(ctx, func(client *pve.Client) error { return client.Do(ctx, method, path, params, out) })
+	return c.route(ctx, path, func(ctx context.Context, client *pve.Client) error { return client.Do(ctx, method, path, params, out) })
 }
 
-// GetOnce is pve.Client.GetOnce with the node of the last scrape.
+// Reply implements pve.Replier with the same node as Do.
+func (c *Cluster) Reply(ctx context.Context, path string) (reply []byte, err error) {
+	err = c.route(ctx, path, func(ctx context.Context, client *pve.Client) (err error) {
+		reply, err = client.Reply(ctx, path)
+		return err
+	})
+	return reply, err
+}
+
+func (c *Cluster) route(ctx context.Context, path string, send sendFunc) error {
+	if wasSent, err := c.sendDirectly(ctx, path, send); wasSent {
+		return err
+	}
+	return c.withLastChosen(ctx, func(client *pve.Client) error { return send(ctx, client) })
+}
+
+// GetOnce is pve.Client.GetOnce with the node's own URL, or else with the node of the last scrape.
 func (c *Cluster) GetOnce(ctx context.Context, path string, out any) error {
+	send := func(ctx context.Context, client *pve.Client) error { return client.GetOnce(ctx, path, out) }
+	if wasSent, err := c.sendDirectly(ctx, path, send); wasSent {
+		return err
+	}
+
 	c.mu.Lock()
 	client := c.last.Client
 	c.mu.Unlock()
@@ -126,16 +168,7 @@ func (c *Cluster) GetOnce(ctx context.Context, path string, out any) error {
 	if client == nil {
 		return errors.New("no URL of the API answers")
 	}
-	return client.GetOnce(ctx, path, out)
-}
-
-// Reply implements pve.Replier with the chosen node.
-func (c *Cluster) Reply(ctx context.Context, path string) (reply []byte, err error) {
-	err = c.withLastChosen(ctx, func(client *pve.Client) (err error) {
-		reply, err = client.Reply(ctx, path)
-		return err
-	})
-	return reply, err
+	return send(ctx, client)
 }
 
 // lastChoiceLifetime is a little longer than the usual time between two scrapes.
@@ -157,7 +190,7 @@ func (c *Cluster) withLastChosen(ctx context.Context, send func(*pve.Client) err
 		}
 	}
 
-	choice, err := c.Choose(ctx)
+	choice, err := c.chooseNode(ctx)
 	if err != nil {
 		return err
 	}

@@ -10,14 +10,32 @@ import (
 )
 
 const (
-	// rightsLifetime is how long a token that had all privileges is not checked again.
-	rightsLifetime = time.Minute
+	// rightsLifetime is how long a token that had all privileges is not checked again, while it sees no fewer resources.
+	rightsLifetime = 5 * time.Minute
 	// recheckTimeout limits such a further check, so that the rest of a scrape arrives in time.
 	recheckTimeout = 2 * time.Second
 )
 
 // A rightsCache remembers when the token last had all privileges.
-type rightsCache struct{ completeAt atomic.Pointer[time.Time] }
+type rightsCache struct {
+	completeAt atomic.Pointer[time.Time]
+	visible    atomic.Int64 // the number of resources in the last list
+}
+
+// follow makes a check due if the token sees fewer resources than before. Without a privilege, the API leaves out the guests, the
+// storages, or the numbers of the nodes. Without Sys.Audit on /, the choice of a node fails.
+func (r *rightsCache) follow(resources []pve.Resource) {
+	var visible int64
+	for i := range resources {
+		if row := &resources[i]; row.Type != "node" || row.MaxMem.Known {
+			visible++
+		}
+	}
+
+	if before := r.visible.Swap(visible); visible < before && r.completeAt.Load() != nil {
+		r.completeAt.Store(new(time.Time))
+	}
+}
 
 // check returns an error unless the token has all privileges. If a further check gets no answer in time, the last result stays: without
 // it, no guest would be judged.

@@ -26,9 +26,10 @@ type urlState struct {
 	failure  *Failure // of the last read
 	failures int      // in a row, without those that an offline node explains
 	// outsideSince is since when the node has answered each read without quorum.
-	outsideSince time.Time
-	isShared     bool // different nodes have answered there
-	wasCompared  bool // a check has asked twice in a row which node answers
+	outsideSince   time.Time
+	isShared       bool // different nodes have answered there
+	wasCompared    bool // a check has asked twice in a row which node answers
+	hasLostRequest bool // a request for its node has got no answer there since the last read
 }
 
 // noteURL records a read of a URL.
@@ -39,6 +40,7 @@ func (c *Cluster) noteURL(v View) {
 	u := &c.endpoints[v.index].url
 	u.readAt = time.Now()
 	u.failure = v.Failure()
+	u.hasLostRequest = false
 	if v.Err != nil || v.Quorate {
 		u.outsideSince = time.Time{}
 	} else if u.outsideSince.IsZero() {
@@ -58,7 +60,7 @@ func (c *Cluster) noteURL(v View) {
 		u.failures++
 	}
 
-	if v.Quorate {
+	if v.Quorate && !v.isConfirmed() {
 		c.members = v.Members
 	}
 }
@@ -174,9 +176,17 @@ func (c *Cluster) isBad(e *endpoint) bool {
 func (c *Cluster) ClientOf(node string) *pve.Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if e := c.endpointOf(node); e != nil {
+		return e.client
+	}
+	return nil
+}
+
+// endpointOf returns the endpoint of ClientOf. c.mu must be locked.
+func (c *Cluster) endpointOf(node string) *endpoint {
 	for _, e := range c.endpoints {
 		if e.url.node == node && e.url.failure == nil && !e.url.isShared {
-			return e.client
+			return e
 		}
 	}
 	return nil

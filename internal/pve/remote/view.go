@@ -39,8 +39,9 @@ type View struct {
 	Quorate bool  // also true for a standalone node
 	Err     error // a *Failure; only Client is valid then
 
-	index int           // of the endpoint
-	ha    pve.HACurrent // the reply that has confirmed the quorum; nil if /cluster/status was read
+	index     int           // of the endpoint
+	ha        pve.HACurrent // the reply that has confirmed the quorum; nil if /cluster/status was read
+	resources *resourceRead // confirms the members; nil if /cluster/status was read
 }
 
 // Failure returns v.Err with its type, or nil.

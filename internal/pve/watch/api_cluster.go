@@ -296,6 +296,7 @@ func (c *ClusterWatch) Run(ctx context.Context) error {
 			continue
 		}
 
+		c.grantRefreshes()
 		for _, n := range c.nodeWatches() {
 			for _, step := range n.steps {
 				if step.isBusy.CompareAndSwap(false, true) {

@@ -19,6 +19,7 @@ const (
 type apiFailover struct {
 	config slowFact[haConfig]
 	needs  haNeeds
+	budget refreshBudget
 	log    *source.ChangeLog
 
 	storages slowFact[map[string]pve.Storage] // also without HA resources
@@ -50,6 +51,7 @@ func (c *ClusterWatch) EnableForecast() {
 	c.failover = &apiFailover{
 		config: slowFact[haConfig]{interval: haConfigInterval},
 		needs:  haNeeds{byID: map[pve.GuestID]haGuest{}},
+		budget: refreshBudget{nodes: map[string]*nodeShare{}},
 		log:    source.NewChangeLog(c.log, "cannot read the configuration of HA for the forecast", "the configuration of HA is read again"),
 
 		storages: slowFact[map[string]pve.Storage]{interval: haConfigInterval},
@@ -67,6 +69,18 @@ func (n *nodeWatch) forecastSteps() []*roundStep {
 		{run: n.ifOnline(n.readOffer)},
 		{run: n.ifOnline(n.readStorages)},
 	}
+}
+
+// grantRefreshes decides which nodes read HA guests again in a round.
+func (c *ClusterWatch) grantRefreshes() {
+	if c.failover == nil {
+		return
+	}
+
+	c.mu.Lock()
+	online := c.members.OnlineNodes()
+	c.mu.Unlock()
+	c.failover.budget.addRound(online)
 }
 
 // readHAConfig reads the configuration of HA, if that is due. Without HA resources, that takes one request.
@@ -147,6 +161,7 @@ func (c *ClusterWatch) Failover(v ClusterView, resources []pve.Resource) *pve.Fa
 	guests := pve.Guests(resources)
 	f := &pve.Failover{FailoverConfig: config.FailoverConfig}
 	f.Guests = c.failover.needs.recent(guests, v.Nodes, c.now())
+	f.GuestsReadAt = c.failover.needs.oldestRead(guests, f.FailoverConfig)
 	q := f.TokenQuestions()
 	c.failover.setQuestions(&q)
 

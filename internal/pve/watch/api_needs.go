@@ -12,11 +12,6 @@ import (
 )
 
 const (
-	// needsInterval is the time in which the needs of all HA guests of a node are read again, one after the other. The API does not show
-	// that a configuration has changed.
-	needsInterval = 150 * time.Second
-	// needsPerInterval limits these reads on one node, so a node with more guests needs longer. Each costs Proxmox VE about 2 ms.
-	needsPerInterval = 20
 	// needsRetention is how long needs count beyond their refresh, if nothing reads them. They decide whether the guests of a lost node start.
 	needsRetention = 20 * time.Minute
 )
@@ -31,6 +26,7 @@ type haNeeds struct {
 
 type haGuest struct {
 	needs   pve.GuestNeeds
+	readAt  time.Time // of needs
 	triedAt time.Time
 	validTo time.Time // zero if the last read has failed
 	task    string    // the UPID of the guest's last task at triedAt
@@ -59,30 +55,31 @@ func (h *haNeeds) follow(guests []pve.Guest, tasks []NodeTask) {
 	maps.DeleteFunc(h.byID, func(id pve.GuestID, _ haGuest) bool { return !exists[id] })
 }
 
-// next returns which of the HA guests of a node are read in a round: those that are unread or may have changed, and the oldest if
-// mayRefresh is set. A round ends at its first failure, so the guests that were tried last come last.
-func (h *haNeeds) next(guests []pve.Guest, now time.Time, mayRefresh bool) (due []pve.Guest, refreshes bool) {
+// next returns which of the HA guests of a node are read in a round: those that are unread or may have changed, and then the oldest, up to
+// the number of refreshes that the node was granted. A round ends at its first failure, so the guests that were tried last come last.
+func (h *haNeeds) next(guests []pve.Guest, now time.Time, granted int) (due []pve.Guest, refreshes int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	slices.SortStableFunc(guests, func(a, b pve.Guest) int { return h.byID[a.ID()].triedAt.Compare(h.byID[b.ID()].triedAt) })
 
 	for _, g := range guests {
 		last := h.byID[g.ID()]
-		age := now.Sub(last.triedAt)
 		task := h.lastTask[g.VMID].UPID
 
 		switch {
 		case len(due) == configsPerRound:
 			return due, refreshes
 		case last.validTo.IsZero():
-			if age >= configRetry {
+			if now.Sub(last.triedAt) >= configRetry {
 				due = append(due, g)
 			}
 		case task != "" && task != last.task:
 			due = append(due, g)
-		case mayRefresh && !refreshes:
+		case refreshes < granted:
 			due = append(due, g)
-			refreshes = true
+			refreshes++
+		case last.validTo.Sub(now) < needsRetention/2: // it has missed its turn: its node was offline, or many guests were added to HA
+			due = append(due, g)
 		}
 	}
 	return due, refreshes
@@ -99,10 +96,12 @@ func (h *haNeeds) read(ctx context.Context, api pve.API, g pve.Guest, now, valid
 	switch {
 	case err == nil:
 		result.needs = needs
+		result.readAt = now
 		result.validTo = validTo
 		result.ifLostTo = validTo
 	case result.task == last.task: // after a second failure in a row, this time is zero too
 		result.needs = last.needs
+		result.readAt = last.readAt
 		result.ifLostTo = last.validTo
 	}
 
@@ -131,6 +130,23 @@ func (h *haNeeds) recent(guests []pve.Guest, nodes map[string]NodeView, now time
 	return all
 }
 
+// oldestRead returns when the oldest needs of an HA guest in config were read, or the zero time if it has none.
+func (h *haNeeds) oldestRead(guests []pve.Guest, config pve.FailoverConfig) (oldest time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	for _, g := range guests {
+		if _, hasNeeds := config.Guests[g.VMID]; !hasNeeds {
+			continue
+		}
+		_, isUnderHA := config.Resources[g.SID()]
+		if readAt := h.byID[g.ID()].readAt; isUnderHA && (oldest.IsZero() || readAt.Before(oldest)) {
+			oldest = readAt
+		}
+	}
+	return oldest
+}
+
 // readNeeds reads the needs of the node's HA guests that are due.
 func (n *nodeWatch) readNeeds(ctx context.Context) {
 	c := n.cluster
@@ -145,23 +161,16 @@ func (n *nodeWatch) readNeeds(ctx context.Context) {
 		}
 	}
 	n.mu.Unlock()
-	if len(guests) == 0 {
-		return
-	}
 
-	pause := needsInterval / time.Duration(min(len(guests), needsPerInterval))
-	refreshAt := n.needsRefreshedAt.Add(pause)
-	due, refreshes := c.failover.needs.next(guests, now, !now.Before(refreshAt))
-	if refreshes { // the wait for this round does not delay the next refresh
-		n.needsRefreshedAt = later(refreshAt, now.Add(-roundInterval))
-	}
-
-	validTo := now.Add(needsRetention + time.Duration(len(guests))*pause)
+	granted, period := c.failover.budget.granted(n.name, len(guests))
+	due, refreshes := c.failover.needs.next(guests, now, granted)
+	validTo := now.Add(period + needsRetention)
 	for _, g := range due {
 		err := c.failover.needs.read(ctx, c.api, g, now, validTo)
 		n.needsLog.Report(err)
 		if err != nil {
-			return // the node may hang
+			return // the node may hang; it keeps its refreshes for the other guests
 		}
 	}
+	c.failover.budget.spend(n.name, refreshes)
 }

@@ -59,3 +59,32 @@ func TestTheNeedsOfALostNodeOutlastTheRefreshThatItsLossHasFailed(t *testing.T) 
 		}
 	}
 }
+
+func TestOnlyARefreshWaitsForTheBudget(t *testing.T) {
+	g := pve.Guest{Kind: pve.KindVM, VMID: 100, Node: "pve1"}
+	now := june(1, 9)
+	for name, tt := range map[string]struct {
+		isUnread, hasTask bool
+		validFor          time.Duration
+		want              int
+	}{
+		"it is unread":           {isUnread: true, want: 1},
+		"a task has changed it":  {hasTask: true, validFor: time.Hour, want: 1},
+		"it has missed its turn": {validFor: 5 * time.Minute, want: 1},
+		"it waits for its turn":  {validFor: needsRetention},
+	} {
+		needs := &haNeeds{byID: map[pve.GuestID]haGuest{}}
+		if !tt.isUnread {
+			if err := needs.read(t.Context(), configAPI{}, g, now, now.Add(tt.validFor)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if tt.hasTask {
+			needs.follow([]pve.Guest{g}, []NodeTask{{UPID: "UPID:pve1", ID: "100", End: now}})
+		}
+
+		if due, _ := needs.next([]pve.Guest{g}, now, 0); len(due) != tt.want {
+			t.Errorf("%s: %d reads, want %d", name, len(due), tt.want)
+		}
+	}
+}

@@ -79,9 +79,8 @@ type nodeWatch struct {
 	subscriptionLog *source.ChangeLog
 	taskLogsLog     *source.ChangeLog
 
-	needsRefreshedAt time.Time
-	needsLog         *source.ChangeLog
-	offerLog         *source.ChangeLog
+	needsLog *source.ChangeLog
+	offerLog *source.ChangeLog
 
 	mu           sync.Mutex
 	online       bool

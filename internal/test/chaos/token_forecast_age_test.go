@@ -18,22 +18,24 @@ func TestATokenReadsEachHAGuestOftenAtALimitedCost(t *testing.T) {
 	const end, countedFrom = 12 * time.Minute, 2 * time.Minute
 	b := coreAloneBundle(t)
 	for _, c := range []struct {
-		guests     int // under HA on one node
+		guests     int // under HA
+		nodes      int // that have them
 		longestGap time.Duration
 		reads      int // in ten minutes
 	}{
-		{1, 150 * time.Second, 4},
-		{7, 155 * time.Second, 28},
-		{20, 155 * time.Second, 80},
-		{40, 305 * time.Second, 80},
+		{1, 1, 150 * time.Second, 4},
+		{7, 1, 150 * time.Second, 28},
+		{40, 1, 150 * time.Second, 160},
+		{40, 3, 150 * time.Second, 160},
+		{80, 3, 300 * time.Second, 160},
 	} {
-		t.Run(fmt.Sprint(c.guests), func(t *testing.T) {
+		t.Run(fmt.Sprint(c.guests, " on ", c.nodes), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(epoch()))
 				w := newWorld(rowCluster{}.shape(outsidePlain), 2)
 				w.master = w.nodes[0]
-				for range c.guests {
-					rowCluster{}.addGuest(w, w.nodes[0], true)
+				for i := range c.guests {
+					rowCluster{}.addGuest(w, w.nodes[i%c.nodes], true)
 				}
 
 				var mu sync.Mutex

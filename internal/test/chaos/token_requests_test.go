@@ -60,13 +60,13 @@ func TestAQuietClusterCostsATokenFewRequests(t *testing.T) {
 	for path, want := range map[string]struct{ least, most int }{
 		"/cluster/status":                   {8, 18},
 		"/cluster/config/qdevice":           {0, 3},
-		"/cluster/resources":                {40, 90},
+		"/cluster/resources":                {40, 40},
 		"/cluster/ha/status/current":        {40, 50},
 		"/cluster/ha/status/manager_status": {40, 40},
-		"/access/permissions":               {9, 20}, // a check and a scrape at the same instant can both read it
+		"/access/permissions":               {1, 4}, // a check and a scrape at the same instant can both read it
 		"/cluster/tasks":                    {40, 40},
 		"/cluster/backup":                   {12, 12}, // each minute for the guests without a job, and every 5 for the schedules
-		"/version":                          {14, 14}, // each minute for its metric, and every 150 s for the forecast
+		"/version":                          {6, 6},   // every 5 minutes for its metric, and every 150 s for the forecast
 		"ceph/status":                       {40, 40},
 		"ceph/osd":                          {10, 10},
 		"ceph/pool":                         {2, 2},

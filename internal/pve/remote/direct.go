@@ -1,0 +1,83 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// directConnectTimeout is how long a request waits for a connection to the URL of its node. It leaves time to ask the chosen node.
+const directConnectTimeout = headStart
+
+// A sendFunc sends one request.
+type sendFunc func(context.Context, *pve.Client) error
+
+// sendDirectly sends a request for a node to the URL of that node. Forwarding it would cost Proxmox VE about 10 ms, three times as much as
+// a simple request. wasSent is false if the node has no such URL, or if no connection to it is made; the chosen node can then forward it.
+func (c *Cluster) sendDirectly(ctx context.Context, path string, send sendFunc) (wasSent bool, err error) {
+	rest, isOfNode := strings.CutPrefix(path, "/nodes/")
+	node, _, _ := strings.Cut(rest, "/")
+	e := c.directEndpoint(node)
+	if !isOfNode || e == nil {
+		return false, nil
+	}
+
+	var isConnected atomic.Bool
+	traced, cancel := context.WithCancel(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) },
+	}))
+	defer cancel()
+	giveUp := time.AfterFunc(directConnectTimeout, func() {
+		if !isConnected.Load() {
+			cancel()
+		}
+	})
+	defer giveUp.Stop()
+
+	err = send(traced, e.client)
+	if err != nil && !isFromPveproxy(err) {
+		c.log.Debug("the requests for a node are forwarded until the next check of its URL", "node", node, "err", err)
+		c.mu.Lock()
+		e.url.hasLostRequest = true
+		c.mu.Unlock()
+	}
+	return isConnected.Load(), err
+}
+
+// directEndpoint returns the endpoint of an online node other than the chosen one, or nil. A URL that has lost a request is not used until
+// its next check.
+func (c *Cluster) directEndpoint(node string) *endpoint {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	_, isOnline := c.members.Has(node)
+	if !isOnline || node == c.last.Members.Node {
+		return nil
+	}
+	if e := c.endpointOf(node); e != nil && !e.url.hasLostRequest && e.url.outsideSince.IsZero() {
+		return e
+	}
+	return nil
+}
+
+// isFromPveproxy reports whether an error is an answer of Proxmox VE, and not one of the network or of a proxy on the way.
+func isFromPveproxy(err error) bool {
+	e, isOfRequest := errors.AsType[*pve.Error](err)
+	if !isOfRequest {
+		return false
+	}
+
+	switch e.Status {
+	case 0:
+		return e.Kind == pve.Type
+	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return false
+	}
+	return true
+}
