@@ -111,7 +111,9 @@ func (o guestOutage) isSideEffectOfTask() bool {
 	case restarted:
 		hasMoved := o.end.node != o.first.label("node")
 		isStartedLater := o.length() > o.signedFor+accuracy
-		return o.signedFor <= accuracy && (hasMoved || isStartedLater)
+		// The exporter releases a guest when the task has ended. So a much later start means that its report was cut off by a gap in the data.
+		isStartedSoon := o.length() <= o.signedFor+accuracy+maxStatusDelay
+		return o.signedFor <= accuracy && isStartedSoon && (hasMoved || isStartedLater)
 	}
 	return false
 }

@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"testing"
+	"time"
 )
 
 // newGuestNight returns a night with the core, in which pve1 is listed with quorum.
@@ -48,4 +49,48 @@ func TestWithTheCoreOnlyEvidenceEndsTheOutageOfAGuest(t *testing.T) {
 02:09  16m 0s       vm:104 on pve1 ended without a task, as in a crash; then removed
 02:11  34m 0s       alert GuestDown fired for vm:102
 `)
+}
+
+// The uptime of a halted VM advances, and Prometheus repeats its last value for 5 minutes of a gap.
+func TestWithTheCoreAGapInTheDataDoesNotEndTheHaltOfAVM(t *testing.T) {
+	withGap := [][2]float64{at(0, 1), at(20, nan), at(40, 1)}
+	n := newCoreNight(t, withGap...)
+	n.add(`pve_cluster_quorum{job="quorate"}`, withGap...)
+
+	halt := func(vmid int, reports ...[2]float64) {
+		labels := fmt.Sprintf(`job="quorate",id="qemu/%d"`, vmid)
+		n.add(`pve_guest_info{`+labels+`,node="pve1"}`, withGap...)
+		n.add(`quorate_guest_outage_info{`+labels+`,node="pve1",state="halted"}`, reports...)
+
+		var uptime [][2]float64
+		for minute := 0.0; minute < 60; minute += 0.25 {
+			if minute >= 20 && minute < 40 {
+				uptime = append(uptime, at(minute, nan))
+			} else {
+				uptime = append(uptime, at(minute, 1000+60*minute))
+			}
+		}
+		n.add(`pve_uptime_seconds{`+labels+`}`, uptime...)
+	}
+	halt(100, at(5, 1), at(20, nan), at(40, 1))
+	halt(101, at(6, 1), at(20, nan)) // it is resumed during the gap
+	n.coreAlert("GuestDown", `subject="guests",id="qemu/100"`, 7, 8, 10)
+	n.expect(t, `
+02:05  55m 0s …     vm:100 on pve1 hung, or was stopped by an error
+02:06  33m 45s      vm:101 on pve1 hung, or was stopped by an error
+02:08  3m 0s        alert GuestDown fired for vm:100
+02:21  19m 0s       no data: Prometheus did not run, or had no targets
+`)
+}
+
+func TestAnOutageThatWasSeenOnceBeforeAGapIsNoSideEffectOfATask(t *testing.T) {
+	begin := time.Unix(1000, 0)
+	for length, want := range map[time.Duration]bool{2 * time.Minute: true, time.Hour: false} {
+		o := guestOutage{span: span{from: begin, to: begin.Add(length)}, signedFor: scrapeInterval}
+		o.first.why = endedWithoutTask
+		o.end.how = restarted
+		if got := o.isSideEffectOfTask(); got != want {
+			t.Errorf("started again after %s: got %t", length, got)
+		}
+	}
 }

@@ -139,7 +139,7 @@ func (g *guestStatuses) endOf(s *stretch, readUntil time.Time, step time.Duratio
 		until = earlier(until, limit)
 	}
 
-	run := g.firstRun(s, until)
+	run := g.firstRun(s, until, step)
 	gone := g.firstRemoval(s, until, step)
 	switch {
 	case gone.how == removed && (run.how == notEnded || gone.at.Before(run.at)):
@@ -152,7 +152,7 @@ func (g *guestStatuses) endOf(s *stretch, readUntil time.Time, step time.Duratio
 
 // firstRun returns when a guest was first seen to run after a stretch. Proxmox VE repeats the last status of a lost node, and Prometheus
 // its last sample. So a guest runs only if its uptime advances. That also shows the time of its start, even after a gap in the data.
-func (g *guestStatuses) firstRun(s *stretch, until time.Time) outageEnd {
+func (g *guestStatuses) firstRun(s *stretch, until time.Time, step time.Duration) outageEnd {
 	nodeHasBooted := slices.ContainsFunc(s.signs, func(one sign) bool { return one.loss != nil && one.loss.hasCrashed })
 	previous := map[string]span{} // by node
 	for _, status := range g.byGuest[s.label("id")] {
@@ -169,8 +169,9 @@ func (g *guestStatuses) firstRun(s *stretch, until time.Time) outageEnd {
 		switch {
 		case started.After(s.from):
 			return outageEnd{how: restarted, at: started, node: node}
-		case mayHaveOldProcess && before.to.After(s.to):
-			return outageEnd{how: keptProcess, at: later(before.from, s.to), node: node}
+		case mayHaveOldProcess && before.to.After(s.to) && status.from.Before(s.next):
+			// Prometheus repeats a status into a gap in the data. So the earlier one counts only for the step before this one.
+			return outageEnd{how: keptProcess, at: later(status.from.Add(-step), s.to), node: node}
 		}
 	}
 	return outageEnd{}
