@@ -175,3 +175,23 @@ func TestGuestsThatAreOffKeepTheirOrder(t *testing.T) {
 		}
 	})
 }
+
+func TestTheNameOfAGuestStaysTextInTheForecastAndTheLastAnswer(t *testing.T) {
+	c := smallCluster()
+	c.prepare = func(s *site) { s.must(s.AddVM(pvesim.Guest{VMID: 200, Node: 2, Name: `"><img src=x>%s`, MemoryBytes: gib})) }
+	c.play(t, func(s *site) {
+		const name = "vm:200 (&#34;&gt;&lt;img src=x&gt;%s)"
+		check := func(part string) {
+			t.Helper()
+			page := s.get("/")
+			wantParts(t, page, part)
+			if strings.Contains(page, "<img") || strings.Contains(page, "%!") {
+				t.Error("the name has not stayed text")
+			}
+		}
+
+		check("<div>" + name + " stays off")
+		s.loseQuorum()
+		check(name + "</a>")
+	})
+}
