@@ -16,8 +16,8 @@ import (
 // peerAnswerTimeout is how long the status page waits for the list of nodes, and for the first answer of another pager.
 const peerAnswerTimeout = 1500 * time.Millisecond
 
-// historyWait is how long the status page waits for the events and charts. If the pager is slower, the page is sent without its answer, and
-// a later request gets it.
+// historyWait is how long the status page waits for the alerts, events and charts. If the pager is slower, the page is sent without its
+// answer, and a later request gets it.
 const historyWait = 500 * time.Millisecond
 
 var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")

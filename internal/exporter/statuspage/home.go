@@ -6,12 +6,14 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
+	"errors"
 	"html/template"
 	"net/http"
 	"net/url"
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/pager/history"
@@ -33,7 +35,11 @@ type home struct {
 	policy string // Content-Security-Policy: the browser may load and run only what is inside the page
 
 	migrations *migrationReader
+	pager      *history.Refresher[*cluster.Pager]
 }
+
+// maxPagerAge is how long the last answer of the pager is shown while the next one is slow. It covers one refresh of an open page.
+const maxPagerAge = 20 * time.Second
 
 func newHome(cfg Config) (home, error) {
 	page, err := template.New("home").Funcs(template.FuncMap{
@@ -47,7 +53,7 @@ func newHome(cfg Config) (home, error) {
 	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now)}, nil
+	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now), pager: &history.Refresher[*cluster.Pager]{}}, nil
 }
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
@@ -58,7 +64,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		var wg sync.WaitGroup
 		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
 		wg.Go(func() { running = h.readOperations(ctx) })
-		state, facts := h.cfg.recentState(ctx)
+		state, facts, awaitsAlerts := h.recentState(ctx)
 		migrations := h.readMigrations(ctx, state, facts)
 		state.Migrations = migrations.progress()
 		name := h.clusterName(ctx, state)
@@ -66,6 +72,9 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 
 		return webpage.Compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			v := newView(state, facts, day, historyErr)
+			if awaitsAlerts {
+				v.setAlertsLoading()
+			}
 			v.Cluster = name
 			v.Version = h.cfg.Version
 			v.Operations = running
@@ -73,6 +82,28 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			h.write(w, v)
 		}))
 	}, nil
+}
+
+// recentState is Config.readState for a page that refreshes itself. It scrapes only if the last scrape is not recent, and waits for the
+// pager no longer than for the history. awaitsAlerts reports whether the state lacks the pager for that reason.
+func (h home) recentState(ctx context.Context) (state cluster.State, facts collector.Facts, awaitsAlerts bool) {
+	awaitPager := h.pager.Refresh(ctx, 0, h.cfg.History.MaxWait, h.readPager)
+	state, facts = h.cfg.Scraper.RecentState(ctx, time.Now)
+	awaitPager()
+
+	pager, err := h.pager.Result(maxPagerAge)
+	if awaitsAlerts = errors.Is(err, history.ErrLoading); awaitsAlerts {
+		err = nil
+	}
+	addPager(&state, facts, pager, err)
+	return state, facts, awaitsAlerts
+}
+
+func (h home) readPager(ctx context.Context, _ time.Time) (*cluster.Pager, error) {
+	if h.cfg.Alerts == nil {
+		return nil, nil
+	}
+	return h.cfg.Alerts.Read(ctx)
 }
 
 // clusterName returns the name of the cluster. While the API does not answer, a node still has it in its cluster file system.

@@ -3,7 +3,7 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
-const quickRefreshEvery = 3000; // while a migration runs, or a card is loading
+const quickRefreshEvery = 3000; // while a migration runs, or a part is loading
 const exporterPort = "9921";
 const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
@@ -250,7 +250,7 @@ function replaceVerdict(word) {
 }
 
 function refreshDelay() {
-  return document.querySelector(".migration progress, .card.loading") ? quickRefreshEvery : refreshEvery;
+  return document.querySelector(".migration progress, .card.loading, header[data-loading]") ? quickRefreshEvery : refreshEvery;
 }
 
 // refresh reads the page again and again, until the signal ends that. A response that arrives after the signal only replaces

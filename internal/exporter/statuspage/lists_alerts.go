@@ -11,11 +11,16 @@ import (
 	"github.com/quorate/quorate/internal/pager/history"
 )
 
+const (
+	alertsTitle   = "Alerts"
+	alertsLoading = "The alerts are loading."
+)
+
 // alertTable lists all alerts of the pager or else those of the core, newest first, including those that the verdict does not show as a
 // problem. core may be nil.
 func alertTable(s cluster.State, core *history.CoreAlerts) table {
 	t := table{
-		Title:   "Alerts",
+		Title:   alertsTitle,
 		Columns: []string{"Alert", "Severity", "State", "Subject", "Seen since", "For", "Summary"},
 		Filters: []string{"Severity", "State"},
 	}
@@ -46,10 +51,20 @@ func alertTable(s cluster.State, core *history.CoreAlerts) table {
 	return t
 }
 
+// setAlertsLoading marks a view whose state has no pager only because that has not answered yet.
+func (v *view) setAlertsLoading() {
+	v.AlertsLoading = true
+	for i, t := range v.Lists {
+		if t.Title == alertsTitle && t.Rows == nil && !t.Unknown {
+			v.Lists[i].Note = alertsLoading
+		}
+	}
+}
+
 func (t *table) addCoreAlerts(core history.CoreAlerts, now time.Time) {
 	switch {
 	case errors.Is(core.Err, history.ErrLoading):
-		t.Note = "The alerts are loading."
+		t.Note = alertsLoading
 	case core.Err != nil:
 		t.Note = "Unknown: " + core.Err.Error()
 		t.Unknown = true

@@ -46,31 +46,24 @@ func New(cfg Config) (Pages, error) {
 
 // readState scrapes all collectors, and adds what the pager reports.
 func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) {
-	return c.withPager(ctx, func() (cluster.State, collector.Facts) {
-		return c.Scraper.Scrape(ctx, c.Scraper.ClusterFilter()).State(time.Now())
-	})
-}
-
-// recentState is readState for a page that refreshes itself: it scrapes only if the last scrape is not recent.
-func (c Config) recentState(ctx context.Context) (cluster.State, collector.Facts) {
-	return c.withPager(ctx, func() (cluster.State, collector.Facts) { return c.Scraper.RecentState(ctx, time.Now) })
-}
-
-// withPager calls read, and adds what the pager reports meanwhile.
-func (c Config) withPager(ctx context.Context, read func() (cluster.State, collector.Facts)) (cluster.State, collector.Facts) {
 	var pager *cluster.Pager
 	var pagerErr error
 	var wg sync.WaitGroup
 	if c.Alerts != nil {
 		wg.Go(func() { pager, pagerErr = c.Alerts.Read(ctx) })
 	}
-	state, facts := read()
+	state, facts := c.Scraper.Scrape(ctx, c.Scraper.ClusterFilter()).State(time.Now())
 	wg.Wait()
 
+	addPager(&state, facts, pager, pagerErr)
+	return state, facts
+}
+
+// addPager adds a result of client.Finder.Read to a state.
+func addPager(state *cluster.State, facts collector.Facts, pager *cluster.Pager, err error) {
 	if pager == nil { // no alert reports the guests that the OOM killer or a failure of this node has ended
-		facts.AddGuestEnds(&state)
+		facts.AddGuestEnds(state)
 	}
 	state.SetPager(pager)
-	state.Unread[cluster.PartPager] = pagerErr
-	return state, facts
+	state.Unread[cluster.PartPager] = err
 }

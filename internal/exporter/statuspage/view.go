@@ -31,6 +31,7 @@ type view struct {
 	Normal        normalView
 	Unjudged      *unjudgedGuests
 	UnknownDisks  []string // the nodes whose pools or disks are not read yet
+	AlertsLoading bool     // the pager is slow, so faults that only its alerts show are missing
 	Tiles         []verdict.Tile
 	Cards         []card
 	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
@@ -46,6 +47,8 @@ func (v view) Verdict() string {
 	switch {
 	case len(v.Problems) > 0:
 		return "NOT HEALTHY"
+	case v.AlertsLoading:
+		return "healthy so far, but the alerts are not read yet"
 	case v.Unjudged != nil:
 		return "healthy, but " + v.Unjudged.Summary()
 	case v.warnings() > 0:
@@ -77,7 +80,7 @@ func (v view) Origin() string {
 // Worst returns the color of the headline.
 func (v view) Worst() cluster.Severity {
 	worst := cluster.OK
-	if v.Unjudged != nil {
+	if v.Unjudged != nil || v.AlertsLoading {
 		worst = cluster.Info
 	}
 	if v.warnings() > 0 {

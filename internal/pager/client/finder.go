@@ -25,8 +25,6 @@ const FinderPath = "/alerts"
 const (
 	localTimeout = 2 * time.Second
 	peerTimeout  = 3 * time.Second // longer than localTimeout, which the other node's exporter may need itself
-	// recheckTimeout replaces localTimeout for a Prometheus that had no full set of rules at its last answer.
-	recheckTimeout = 250 * time.Millisecond
 	// cacheDuration is how long a result is reused, so that frequent requests do not overload the pager.
 	cacheDuration = 2 * time.Second
 	// maxPeerAnswer limits the size of a list of alerts, in bytes.
@@ -130,13 +128,9 @@ func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
 }
 
 // readProblems asks Local, and updates f.lacksFullSet. The user's own Prometheus can have the core, which records no problems. Its empty
-// answer would be a false all-clear, so it counts as no pager, and is not waited for.
+// answer would be a false all-clear, so it counts as no pager.
 func (f *Finder) readProblems(ctx context.Context, clusterName string) (*cluster.Pager, error) {
-	timeout := localTimeout
-	if f.lacksFullSet {
-		timeout = recheckTimeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, localTimeout)
 	defer cancel()
 
 	p, err := f.Local.Problems(ctx, clusterName)

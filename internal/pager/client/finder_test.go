@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -195,4 +196,36 @@ func TestEachBootOfANodeHasItsOwnTime(t *testing.T) {
 	if d := cmp.Diff(map[string]int64{"7": 100, "8": 200}, times); d != "" {
 		t.Error(d)
 	}
+}
+
+// slowAnswers is a transport whose answers take some time.
+type slowAnswers struct {
+	answers
+	delay time.Duration
+}
+
+func (a slowAnswers) RoundTrip(r *http.Request) (*http.Response, error) {
+	select {
+	case <-time.After(a.delay):
+		return a.answers.RoundTrip(r)
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
+}
+
+func TestASlowPrometheusThatOnceHadNoDataIsReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		texts := answers{"prometheus": `{"status":"success","data":{"resultType":"vector","result":[]}}`}
+		own := Pager{Prometheus: "prometheus", Client: &http.Client{Transport: slowAnswers{texts, 400 * time.Millisecond}}}
+		f := Finder{Local: own.WithBundleNames()}
+		if p, err := f.Read(t.Context()); p != nil || err != nil {
+			t.Fatalf("without data: got %+v, %v", p, err)
+		}
+
+		texts["prometheus"] = fromPrometheus
+		time.Sleep(10 * time.Second)
+		if p, err := f.Read(t.Context()); p == nil || len(p.Alerts) != 2 {
+			t.Errorf("with the full set: got %+v, %v", p, err)
+		}
+	})
 }

@@ -55,8 +55,8 @@ type Recent struct {
 	// MaxWait is how long after the start of a refresh Read stops waiting for it. With 0, Read waits until the refresh has ended.
 	MaxWait time.Duration
 
-	day    refresher[Day]
-	alerts refresher[[]cluster.Alert]
+	day    Refresher[Day]
+	alerts Refresher[[]cluster.Alert]
 	early  atomic.Pointer[earlyLatest]
 }
 
@@ -88,21 +88,21 @@ type CoreAlerts struct {
 // Day.Latest and Day.CoreAlerts do not wait for the events, and are also valid with an error.
 func (r *Recent) Read(ctx context.Context) (Day, error) {
 	interval := refreshInterval
-	if _, err := r.day.result(maxResultAge); isStarting(err) {
+	if _, err := r.day.Result(maxResultAge); isStarting(err) {
 		interval = retryInterval
 	}
-	awaitDay := r.day.refresh(ctx, interval, r.MaxWait, r.read)
+	awaitDay := r.day.Refresh(ctx, interval, r.MaxWait, r.read)
 
 	var alerts *CoreAlerts
 	if r.ExporterID != 0 {
-		awaitAlerts := r.alerts.refresh(ctx, alertsInterval, r.MaxWait, r.readCoreAlerts)
+		awaitAlerts := r.alerts.Refresh(ctx, alertsInterval, r.MaxWait, r.readCoreAlerts)
 		awaitAlerts()
 		alerts = &CoreAlerts{}
-		alerts.All, alerts.Err = r.alerts.result(maxAlertsAge)
+		alerts.All, alerts.Err = r.alerts.Result(maxAlertsAge)
 	}
 	awaitDay()
 
-	day, err := r.day.result(maxResultAge)
+	day, err := r.day.Result(maxResultAge)
 	day.CoreAlerts = alerts
 	day.Latest.Loading = errors.Is(err, ErrLoading) && !r.HasOnlyToken
 	if early := r.early.Load(); early != nil && time.Since(early.at) <= maxResultAge {

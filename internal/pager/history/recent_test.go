@@ -94,7 +94,7 @@ func TestTheLatestValuesDoNotWaitForTheEvents(t *testing.T) {
 		return nil, nil
 	}
 
-	r.day.refresh(t.Context(), refreshInterval, r.MaxWait, r.read)
+	r.day.Refresh(t.Context(), refreshInterval, r.MaxWait, r.read)
 	<-readsEvents
 	day, err := r.Read(t.Context())
 	if !errors.Is(err, ErrLoading) || day.Latest.Loading || day.Latest.Backup["qemu/100"] != 7 {

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// A refresher keeps the result of a read that can be slow, and runs at most one such read at a time. It is safe for concurrent use.
-type refresher[T any] struct {
+// A Refresher keeps the result of a read that can be slow, and runs at most one such read at a time. It is safe for concurrent use.
+type Refresher[T any] struct {
 	mu     sync.Mutex
 	ready  chan struct{} // closed when callers need not wait for the running read; nil if none runs
 	readAt time.Time     // the start of the last read that has ended
@@ -17,9 +17,9 @@ type refresher[T any] struct {
 	err    error
 }
 
-// refresh starts read unless the result is at most maxAge old, or a read runs. The returned function waits until that read has ended, or
+// Refresh starts read unless the result is at most maxAge old, or a read runs. The returned function waits until that read has ended, or
 // has run for maxWait. With a maxWait of 0, there is no such limit.
-func (r *refresher[T]) refresh(ctx context.Context, maxAge, maxWait time.Duration, read func(context.Context, time.Time) (T, error)) (wait func()) {
+func (r *Refresher[T]) Refresh(ctx context.Context, maxAge, maxWait time.Duration, read func(context.Context, time.Time) (T, error)) (wait func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -37,7 +37,7 @@ func (r *refresher[T]) refresh(ctx context.Context, maxAge, maxWait time.Duratio
 	}
 }
 
-func (r *refresher[T]) run(ctx context.Context, ready chan struct{}, maxWait time.Duration, read func(context.Context, time.Time) (T, error)) {
+func (r *Refresher[T]) run(ctx context.Context, ready chan struct{}, maxWait time.Duration, read func(context.Context, time.Time) (T, error)) {
 	setReady := sync.OnceFunc(func() { close(ready) })
 	defer setReady()
 	if maxWait > 0 {
@@ -55,8 +55,8 @@ func (r *refresher[T]) run(ctx context.Context, ready chan struct{}, maxWait tim
 	r.ready = nil
 }
 
-// result returns the last result, or ErrLoading if that is older than maxAge.
-func (r *refresher[T]) result(maxAge time.Duration) (value T, err error) {
+// Result returns the last result, or ErrLoading if that is older than maxAge.
+func (r *Refresher[T]) Result(maxAge time.Duration) (value T, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if time.Since(r.readAt) > maxAge {
