@@ -53,3 +53,17 @@ func TestANewJobNeedsAnIDThatProxmoxVEAccepts(t *testing.T) {
 		refused(t, w, applyYes(""), "cannot create backup job "+id, "begin with a letter")
 	}
 }
+
+func TestAJobDoesNotTakeOverOldBackupsWithoutAFlag(t *testing.T) {
+	const job = "all: true, prune: {last: 14}"
+	w := busyWorld(t, pvesim.V93, "all: true", job+", exclude: [100]")
+	w.Spec = busyFile(t, "all: true}", job+`, exclude: [100]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 14}}`)
+	expect(t, w, showPlan, operation.ExitOK, "1 to create")
+
+	w.Fake.AddBackups("nas", 100, 2)
+	refused(t, w, applyYes(""), "vm:100 (db) has 2 backups on nas that no job prunes, and job noon deletes them in time, with keep-last=14",
+		"--accept backups-deleted")
+
+	w.Spec = busyFile(t, "all: true}", job+`, exclude: [100]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
+	expect(t, w, showPlan, operation.ExitOK, "1 to create")
+}

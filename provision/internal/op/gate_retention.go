@@ -17,7 +17,11 @@ import (
 // compareHistories compares the runs of a guest on one target. It can lose stored backups there at the next run of a job, or later ones
 // because its history gets shorter. before can be empty.
 func (b *backupComparison) compareHistories(p guestPair, before, after backupRuns) {
-	if before.key() == after.key() || b.judgeNextRuns(p, before, after) || before == nil {
+	if before.key() == after.key() || b.judgeNextRuns(p, before, after) {
+		return
+	}
+	if before == nil {
+		b.judgeFirstJobs(p, after)
 		return
 	}
 
@@ -139,6 +143,33 @@ func (b *backupComparison) judgeNextRuns(p guestPair, before, after backupRuns) 
 		}
 	}
 	return loses
+}
+
+// judgeFirstJobs refuses a plan after which a job prunes stored backups of a guest that no job has pruned so far.
+func (b *backupComparison) judgeFirstJobs(p guestPair, after backupRuns) {
+	for _, r := range after {
+		if r.retention.KeepsAll() || b.followsMove(p.after, r) {
+			continue
+		}
+
+		stored, _ := b.storedBackups(p.after, r.Storage)
+		var volumes []string
+		for _, backup := range stored {
+			if !backup.Protected.V {
+				volumes = append(volumes, backup.Volume)
+			}
+		}
+		if volumes == nil {
+			continue
+		}
+
+		v := b.verdictOfRuns(p, r)
+		b.name(v, engine.LosesBackups, p.after, "has %s on %s that no job prunes, and job %s deletes them in time, with %s; protect those that must stay:",
+			human.Count(len(volumes), "backup"), r.target, r.ID, r.retention)
+		v.Impacts[len(v.Impacts)-1].Backups = volumes
+		b.refuseDeletion(v)
+		return
+	}
 }
 
 // followsMove returns whether a job only takes up a guest again that an earlier step of the run has moved away from the job's node.
