@@ -39,7 +39,6 @@ func ProspectsOf(live, changed cluster.State) *Prospects {
 	}
 
 	p.forecaster = newForecaster(p.State)
-	p.forecaster.triesAllNodes = true
 	return p
 }
 
@@ -132,14 +131,35 @@ func (p *Prospects) Move(g pve.Guest, node string) Start { return p.forecaster.s
 func (p *Prospects) FailoverOf(g pve.Guest) (_ Guest, isProtected bool) {
 	if p.failovers == nil {
 		p.failovers = map[string]Guest{}
+		f := newForecaster(withWorkingAgents(p.State))
+		f.triesAllNodes = true
 		for _, n := range p.Nodes {
-			for _, lost := range p.forecaster.guests([]string{n.Name}) {
+			for _, lost := range f.guests([]string{n.Name}) {
 				p.failovers[lost.ID] = lost
 			}
 		}
 	}
 	lost := p.failovers[g.SID()]
 	return lost, lost.HA
+}
+
+// withWorkingAgents returns a state in which each HA agent reports, and no guest is frozen. A configuration outlasts such a fault, which
+// would hide that it takes a failover away.
+func withWorkingAgents(s cluster.State) cluster.State {
+	ha := *s.HA
+	s.HA = &ha
+	ha.LRMs = slices.Clone(ha.LRMs)
+	for i := range ha.LRMs {
+		ha.LRMs[i].Updated = ha.Updated
+	}
+
+	ha.Services = slices.Clone(ha.Services)
+	for i, v := range ha.Services {
+		if v.State == pve.HAServiceFreeze {
+			ha.Services[i].State = pve.HAServiceStarted
+		}
+	}
+	return s
 }
 
 // Overfilled returns the nodes whose guests need more memory than before, and more than the node has free for that.
