@@ -240,7 +240,11 @@ func vmidFree(r *run) {
 		// A guest without a real name is not a conflict, because it may be the wanted guest, which is still being created.
 		otherName := g.Name != want.Name && g.ID().IsName(g.Name)
 		if exists && (otherName || g.Kind != pve.KindVM) {
-			r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), "choose another VMID",
+			fix := "choose another VMID"
+			if g.Kind == pve.KindVM {
+				fix += fmt.Sprintf("; or, if it is the same VM, run `qm set %d --name %s` on %s", g.VMID, want.Name, g.Node)
+			}
+			r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), fix,
 				"VMID %d is already used by %s on %s; the file needs it for %s", g.VMID, g, g.Node, want.Name)
 		}
 	}

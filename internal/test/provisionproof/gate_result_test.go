@@ -131,6 +131,31 @@ func TestAnEditDoesNotStrandAGuest(t *testing.T) {
 	expect(t, w, planWith("--prune"), operation.ExitOK, "vm:100 (db) loses its failover")
 }
 
+func TestAStoppedHAAgentDoesNotHideTheLossOfAFailover(t *testing.T) {
+	for _, node := range []int{1, 2} { // the node of the VM, and one that would take it
+		w := busyWorld(t, pvesim.V93)
+		output(t, w, node, "systemctl stop pve-ha-lrm")
+		w.Fake.Advance(4 * time.Minute)
+
+		w.Spec = busyFile(t, "size: 8G}", "size: 8G}, {bus: scsi1, storage: local-lvm, size: 4G}")
+		refused(t, w, applyYes(""), "vm:100 (db) loses its failover")
+	}
+}
+
+func TestAVMIsRenamedByHandFirst(t *testing.T) {
+	w := busyWorld(t, pvesim.V93)
+	w.Spec = busyFile(t, "name: db", "name: sql")
+	withPreflight := func(ctx context.Context, s *provision.Session) (int, error) {
+		s.Preflight = true
+		return s.Plan(ctx, "", false)
+	}
+	expect(t, w, withPreflight, operation.ExitPreflight, "or, if it is the same VM, run `qm set 100 --name sql` on pve1")
+
+	w.Fake.SetConfig(100, "name", "sql")
+	w.Fake.Advance(time.Minute)
+	expect(t, w, withPreflight, operation.ExitOK)
+}
+
 func planWith(flags string) command {
 	return func(ctx context.Context, s *provision.Session) (int, error) {
 		setFlags(s, flags)

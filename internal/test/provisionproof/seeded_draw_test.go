@@ -158,7 +158,8 @@ func seededEdits() []seededEdit {
 		{name: "a larger disk with other options", step: "guests", to: to(disk, "size: 16G, cache: writeback, discard: true, ssd: true, iothread: true}"), harmless: true},
 		{name: "a second disk on a local storage", step: "guests", to: to(disk, disk+", {bus: scsi1, storage: local-lvm, size: 4G}")},
 		{name: "a second card", step: "guests", to: to("{bridge: vmbr0}]", `{bridge: vmbr0}, {device: net3, bridge: vmbr0, model: e1000, mac: "BC:24:11:00:00:09"}]`), harmless: true},
-		{name: "name, tags and start of the VM", step: "guests", to: to("name: db", "name: sql, tags: [prod], onBoot: true, agent: true"), harmless: true},
+		{name: "tags and start of the VM", step: "guests", to: to("name: db", "name: db, tags: [prod], onBoot: true, agent: true"), harmless: true},
+		{name: "another name, so the file can mean another VM", step: "guests", to: to("name: db", "name: sql")},
 		{name: "a new VM from images", step: "guests", to: newVM(`template: {iso: "local:iso/a.iso", import: "local:import/a.qcow2"}, disks: [{bus: scsi0, storage: vms, size: 8G}], ` +
 			"net: [{bridge: vmbr0}], cloudInit: {user: admin, address: 10.0.10.70/24, gateway: 10.0.10.1, " +
 			"sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB]}")},
