@@ -178,7 +178,9 @@ func TestGuestsThatAreOffKeepTheirOrder(t *testing.T) {
 
 func TestTheNameOfAGuestStaysTextInTheForecastAndTheLastAnswer(t *testing.T) {
 	c := smallCluster()
-	c.prepare = func(s *site) { s.must(s.AddVM(pvesim.Guest{VMID: 200, Node: 2, Name: `"><img src=x>%s`, MemoryBytes: gib})) }
+	c.prepare = func(s *site) {
+		s.must(s.AddVM(pvesim.Guest{VMID: 200, Node: 2, Name: `"><img src=x>%s`, MemoryBytes: gib}))
+	}
 	c.play(t, func(s *site) {
 		const name = "vm:200 (&#34;&gt;&lt;img src=x&gt;%s)"
 		check := func(part string) {
