@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -104,6 +105,8 @@ type resourceRead struct {
 	done   chan struct{}
 	all    []pve.Resource
 	err    error
+
+	isTaken atomic.Bool // by a scrape
 }
 
 // start sends the request, unless another caller has. It ends with the deadline of ctx, but not if this caller leaves sooner.
@@ -132,9 +135,9 @@ func (r *resourceRead) result(ctx context.Context) ([]pve.Resource, error) {
 	}
 }
 
-// readResources returns the resources as the node of the view lists them.
+// readResources returns the resources as the node of the view lists them. Scrapes can share a view, but each gets a current list.
 func (v View) readResources(ctx context.Context) ([]pve.Resource, error) {
-	if !v.isConfirmed() {
+	if !v.isConfirmed() || v.resources.isTaken.Swap(true) {
 		return v.Client.Resources(ctx)
 	}
 	v.resources.start(ctx)

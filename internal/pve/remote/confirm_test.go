@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -205,6 +206,21 @@ func TestTheFirstCheckOfAURLAsksTwiceWhichNodeAnswers(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("/cluster/status was read %d times, want %d", got, want)
+		}
+	}
+}
+
+func TestEachScrapeReadsTheResourcesOnce(t *testing.T) {
+	sim, c := simulateOneURL(t)
+	c.lastAt = time.Now().Add(time.Hour) // so that both scrapes share the choice, whose confirmation has read the list of the first
+
+	for _, want := range []int{0, 1} {
+		before := len(sim.Calls())
+		_, _, quorumErr := c.Quorum(t.Context())
+		_, err := c.Resources(t.Context())
+		calls := slices.DeleteFunc(sim.Calls()[before:], func(call pvesim.Call) bool { return call.Path != "/cluster/resources" })
+		if err := errors.Join(quorumErr, err); err != nil || len(calls) != want {
+			t.Errorf("got %+v, want %d requests: %v", calls, want, err)
 		}
 	}
 }
