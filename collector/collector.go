@@ -90,6 +90,8 @@ type Sources struct {
 	Selections  *watch.Selections
 	Owners      *Owners
 	LastAnswers *LastAnswers
+	// AfterScrape is called when a scrape has updated these. It can be nil, and must not block.
+	AfterScrape func()
 
 	// ShutdownSigns reads the last tasks of all nodes. It is called only if Faults needs them.
 	ShutdownSigns func(context.Context) (map[string]pve.ShutdownSigns, error)

@@ -249,6 +249,9 @@ func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 	s.conclusions.merge(derived)
 	s.conclusions.merge(judged)
 	s.keep(NewFacts(families))
+	if notify := s.exporter.sources.AfterScrape; notify != nil {
+		notify()
+	}
 
 	if err != nil {
 		err = droppedError{err}

@@ -1,6 +1,7 @@
 package pve
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"time"
@@ -18,18 +19,22 @@ func ReadHACurrent(ctx context.Context, api API) (HACurrent, error) {
 // Quorum returns the node that has sent the reply, or "", and whether it has quorum. The reply says that also if HA was never used. It has
 // the same flag of pmxcfs as /cluster/status, which is set on a standalone node.
 func (c HACurrent) Quorum() (node string, isQuorate bool) {
-	var rows []struct {
-		Type    Text `json:"type"`
-		Node    Text `json:"node"`
-		Quorate Bool `json:"quorate"`
-	}
-	if json.Unmarshal(c, &rows) != nil {
+	d := json.NewDecoder(bytes.NewReader(c)) // that row is the first, and one follows for each HA guest
+	if readDelim(d, '[') != nil {
 		return "", false
 	}
 
-	for _, r := range rows {
-		if r.Type == "quorum" {
-			return string(r.Node), r.Quorate.V
+	for d.More() {
+		var row struct {
+			Type    Text `json:"type"`
+			Node    Text `json:"node"`
+			Quorate Bool `json:"quorate"`
+		}
+		if d.Decode(&row) != nil {
+			break
+		}
+		if row.Type == "quorum" {
+			return string(row.Node), row.Quorate.V
 		}
 	}
 	return "", false

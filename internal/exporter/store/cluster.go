@@ -60,6 +60,7 @@ func (s *Store) SetCluster(members pve.Members) (matches bool) {
 	data, _ := json.Marshal(id) // never fails
 	s.isSaved = s.isSaved && slices.Equal(data, kept.data)
 	kept.data = data
+	s.wake()
 	return true
 }
 

@@ -66,6 +66,8 @@ func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 	}
 	if cluster, isRemote := api.Remote.(*remote.Cluster); isRemote {
 		errs = append(errs, s.keep(quorumDevice, cluster))
+		s.interval = remoteSaveInterval
+		src.AfterScrape = s.wake
 	}
 	return errors.Join(errs...)
 }

@@ -21,13 +21,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster/faults"
-	"github.com/quorate/quorate/internal/wait"
 )
 
 const (
 	formatVersion = 1
-	// saveInterval is how often Run looks for changes.
+	// saveInterval is how often Run looks for changes on a node, where the tracker also follows corosync between the scrapes.
 	saveInterval = time.Second
+	// remoteSaveInterval is the same with only a token. There, Run also looks after each scrape, so what a scrape shows is saved at once.
+	remoteSaveInterval = time.Minute
 	// maxSaveDelay is how long the data of SaveLater waits for another change.
 	maxSaveDelay = time.Hour
 )
@@ -56,6 +57,9 @@ type Store struct {
 	write func([]byte) error // nil without SaveWith
 	note  note
 
+	interval time.Duration
+	wakeUps  chan struct{}
+
 	mu           sync.Mutex
 	isSaved      bool      // the last write has the data of all sections, except that of SaveLater
 	delayedSince time.Time // of the first SaveLater after the last write, or zero
@@ -69,7 +73,7 @@ type Store struct {
 // Open returns a Store that continues from the result of Bytes, which can be empty. If that is damaged, it returns an error together with
 // an empty Store that can be used.
 func Open(saved []byte) (*Store, error) {
-	s := &Store{sections: map[string]*section{}}
+	s := &Store{sections: map[string]*section{}, interval: saveInterval, wakeUps: make(chan struct{}, 1)}
 	if len(saved) == 0 {
 		return s, nil
 	}
@@ -131,14 +135,27 @@ func (s *Store) SaveWith(write func([]byte) error) { s.write = write }
 // Run saves each change, also the last one when ctx ends. It repeats a save that has failed, and passes each result to report. It needs
 // SaveWith.
 func (s *Store) Run(ctx context.Context, report func(error)) {
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, saveInterval) {
+	for ctx.Err() == nil {
 		report(s.save())
+		select {
+		case <-ctx.Done():
+		case <-s.wakeUps:
+		case <-time.After(s.interval):
+		}
 	}
 
 	s.mu.Lock()
 	s.hasStopped = true
 	s.mu.Unlock()
 	report(s.save())
+}
+
+// wake lets Run look for changes now.
+func (s *Store) wake() {
+	select {
+	case s.wakeUps <- struct{}{}:
+	default:
+	}
 }
 
 // save writes the current state, unless that is saved already.

@@ -1,9 +1,11 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -149,4 +151,28 @@ func TestWithATokenAPauseOutlastsARestartAndAStepOfTheClock(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWithATokenWhatAScrapeShowsIsSavedAtOnce(t *testing.T) {
+	s := newTokenSite(t)
+	var written atomic.Pointer[[]byte]
+	s.store.SaveWith(func(data []byte) error { written.Store(&data); return nil })
+	s.store.interval = time.Hour
+
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { s.store.Run(ctx, func(error) {}) })
+	defer running.Wait()
+	defer stop()
+	s.scrapeForAMinute()
+
+	upid, err := s.sim.BeginMigration(100, 2, "root@pam")
+	s.must(err, s.sim.MoveGuest(100, 2), s.sim.SetGuestProcess(100, 2, 4242), s.sim.FinishTask(upid, "OK"))
+	s.sim.Halt(100, "paused")
+	s.scrapeForAMinute()
+
+	testkit.Poll{Every: 10 * time.Millisecond, Limit: 30 * time.Second}.Until(t, "the saved pause", func() bool {
+		data := written.Load()
+		return data != nil && strings.Contains(string(*data), string(faults.PausedInAPI))
+	})
 }

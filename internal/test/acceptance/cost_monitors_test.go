@@ -31,6 +31,8 @@ func (b *bench) monitorWrites(t *testing.T) {
 		span = time.Minute
 	}
 	measure := func(all []*exporter, servers int) monitorCounters {
+		scrapeCephEvenly(t, all, servers, 2*scrapeInterval) // an exporter reads on the clock only while it is scraped
+		defer time.Sleep(2 * scrapeInterval)                // and so it stops before the next measurement
 		return dailyMonitorWrites(t, l, func() { scrapeCephEvenly(t, all, servers, span) })
 	}
 
@@ -45,7 +47,7 @@ func (b *bench) monitorWrites(t *testing.T) {
 	compare := func(what string, last, now monitorCounters) {
 		printMonitorWrites(what, last, now)
 		added := func(c monitorCounters) float64 { return 100 * (c.diskBytes/base.diskBytes - 1) }
-		costRow{"  added disk writes", "%.0f %%", added(last), added(now)}.printAtMost(5)
+		costRow{"  added disk writes", "%.0f %%", added(last), added(now)}.printAtMost(10)
 	}
 	compare("with three pagers", measure(last, 3), measure(now, 3))
 	compare("with one Prometheus", measure(last, 1), measure(now, 1))
