@@ -12,7 +12,7 @@ func newEvents(counter, period string) string {
 	before := `last_over_time(` + counter + `[1h] offset ` + period + `)`
 	return `
   last_over_time(` + recent + `) - ` + before + `
-    unless resets(` + during + `) > 0
+    and resets(` + during + `) == 0
     unless min_over_time(` + during + `) < ` + before + `
   or round(increase(` + during + `))
 `

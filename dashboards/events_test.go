@@ -77,3 +77,8 @@ func TestEachFenceAndFailoverIsShownOnce(t *testing.T) {
 			v.want(allPoints(bars[1].Expr), failovers))
 	}
 }
+
+func TestATimeRangeWithoutDataHasNoNumberOfEvents(t *testing.T) {
+	v := view{15 * time.Minute, 15 * time.Second, 15 * time.Second}
+	v.check(t, []input{v.input(`pve_ha_fence_total{node="pve3"}`, changes{0: "0", 90: "stale"})}, v.want(panelQuery(t, uidHA, "Fenced nodes")))
+}

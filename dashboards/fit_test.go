@@ -297,6 +297,12 @@ func entriesOf(v Variable) string {
 	return "group by (id) (" + of(queryResult.ReplaceAllString(v.Query, "$1"), "a") + ")"
 }
 
+// entriesIn is entriesOf for a time range of this length.
+func entriesIn(span string, v Variable) string {
+	v.Query = strings.ReplaceAll(v.Query, "$__range", span)
+	return entriesOf(v)
+}
+
 func TestWithManyHAGuestsOnlyThoseWithAFaultHaveABar(t *testing.T) {
 	// vm:100 has the state error now. The next guests had a fault that is over.
 	cluster := func(guests, recovered int) []input {
@@ -319,8 +325,42 @@ func TestWithManyHAGuestsOnlyThoseWithAFaultHaveABar(t *testing.T) {
 	withoutRules(t, cluster(60, 50), count(20), hasTheWorst)
 }
 
+// haGuestsWith returns the series of these many HA guests, from vm:100.
+func haGuestsWith(count int, values string) (inputs []input) {
+	for i := range count {
+		inputs = append(inputs, input{fmt.Sprintf(`pve_ha_service_node_info{cluster="a",id="qemu/%d"}`, 100+i), values})
+	}
+	return inputs
+}
+
+func TestTheGuestsThatWereOffForLongestHaveABar(t *testing.T) {
+	// HA has restarted 60 guests of a lost node. Three of them were off for much longer, and one is off now.
+	inputs := haGuestsWith(60, "1x10")
+	var want []sample
+	for i := range 60 {
+		id := fmt.Sprintf(`id="qemu/%d"`, 100+i)
+		values, isWorst := map[int]string{7: "1x7 stale", 33: "1x7 stale", 58: "1x7 stale", 41: "_x10 1"}[i]
+		if isWorst {
+			want = append(want, sample{"{" + id + "}", 1})
+		}
+		inputs = append(inputs, input{`quorate_guest_outage_info{cluster="a",` + id + `}`, cmp.Or(values, "1 1 stale")})
+	}
+	worst := entriesOf(haBarsVariable()) + ` and on (id) pve_ha_service_node_info{id=~"qemu/(107|133|141|158)"}`
+	withoutRules(t, inputs, exprTest{worst, at(10), want})
+}
+
+func TestAGuestThatHARestartedAtOnceHasABar(t *testing.T) {
+	inputs := append(haGuestsWith(21, "1x10"), input{`quorate_guest_down{cluster="a",id="qemu/105"}`, "_ 0 0 stale"})
+	withoutRules(t, inputs, exprTest{entriesOf(haBarsVariable()), at(10), []sample{{`{id="qemu/105"}`, 1}}})
+}
+
+// The time range starts before the first scrape.
+func TestHAGuestsKeepTheirBarsWhileTheClusterIsDown(t *testing.T) {
+	withoutRules(t, haGuestsWith(3, "1x4 stale"), exprTest{"count(" + entriesOf(haBarsVariable()) + ")", at(10), []sample{{"{}", 3}}})
+}
+
 func TestTheGraphsOfGuestsChooseAmongTheBusiestOfTheLastHourAndDay(t *testing.T) {
-	var inputs []input
+	inputs := []input{{`up{cluster="a"}`, "1x31"}}
 	var want []sample
 	for i := range 30 {
 		id := fmt.Sprintf(`id="qemu/%d"`, 100+i)
@@ -332,5 +372,37 @@ func TestTheGraphsOfGuestsChooseAmongTheBusiestOfTheLastHourAndDay(t *testing.T)
 			want = append(want, sample{"{" + id + "}", 1})
 		}
 	}
-	runPromtool(t, nil, "10m", inputs, []exprTest{{entriesOf(topCPUVariable()), "5h", want}, {entriesOf(topMemoryVariable()), "5h", want}})
+
+	var tests []exprTest
+	for _, v := range []Variable{topCPUVariable(), topMemoryVariable()} {
+		tests = append(tests,
+			exprTest{entriesIn("5h", v), "5h", want},
+			exprTest{entriesIn("2h", v), "5h", want[10:]}, // the night is over
+			exprTest{entriesIn("20s", v), "5h30s", want},  // shorter than a step
+			exprTest{entriesIn("6h", v), "5h40m", want})   // no data at either end
+	}
+	runPromtool(t, nil, "10m", inputs, tests)
+}
+
+func TestAFailingDiskComesBeforeThoseWithLesserFaults(t *testing.T) {
+	p := diskTable()
+	inputs := constant(map[string]string{
+		`quorate_disk_failing{cluster="a",device="failing"}`:                      "1",
+		`quorate_disk_state{cluster="a",device="lost",state="missing"}`:           "1",
+		`quorate_disk_io_errors{cluster="a",device="I/O errors"}`:                 "7",
+		`quorate_disk_state{cluster="a",device="no health data",state="no_data"}`: "1",
+		`quorate_disk_failing{cluster="a",device="OK"}`:                           "0",
+	})
+	order := []string{"failing", "lost", "I/O errors", "worn out", "no health data", "OK"}
+	words := slices.SortedFunc(slices.Values(p.Columns[0].Words), func(a, b Word) int { return b.Value - a.Value })
+	var want []sample
+	for i, text := range order {
+		if words[i].Text != text {
+			t.Errorf("%q is in place %d, want %q", words[i].Text, i+1, text)
+		}
+		if text != "worn out" {
+			want = append(want, sample{`{device="` + text + `"}`, float64(words[i].Value)})
+		}
+	}
+	withoutRules(t, inputs, columnTest(p, 0, want...))
 }

@@ -13,18 +13,25 @@ func ofBusiest(rank, matchers string) string {
     last_over_time(pve_guest_info{` + matchers + `, template="0", node=~"$node", id=~"$guest"}` + inRange + `))) >= bool 0)`
 }
 
-// busiestOfLate has the ten chosen guests with the highest peak of a metric in the last hour, and the ten of the last day. weight follows
-// the peak, and may be empty.
+// atEitherEnd has the series of a selector in the last hour of the time range, or at its start. At its very end, the cluster can be down.
+func atEitherEnd(selector string) string {
+	return `(last_over_time(` + selector + `[1h]) or ` + selector + ` offset $__range)`
+}
+
+// busiestOfLate has the ten chosen guests with the highest peak of a metric in the last hour of the time range, and the ten of its last
+// day. weight follows the peak, and may be empty.
 func busiestOfLate(metric, weight string) string {
+	const unlessBeforeRange = `
+  unless on (cluster, instance) timestamp(up{CLUSTER}) < min_over_time(timestamp(up{CLUSTER})[$__range:1m] @ end())`
 	top := func(period string) string {
-		return `topk(10, max by (cluster, id) (max_over_time(` + metric + `{CLUSTER}[` + period + `])` + weight + `)
-  and on (cluster, id) (` + chosenGuests + ` or ` + chosenGuests + ` offset $__range))`
+		return `topk(10, max by (cluster, id) (max_over_time((` + metric + `{CLUSTER}` + unlessBeforeRange + `)[` + period + `])` + weight + `)
+  and on (cluster, id) ` + atEitherEnd(chosenGuests) + `)`
 	}
 	return top("1h:1m") + " or " + top("1d:10m")
 }
 
 func topCPUVariable() Variable {
-	return preselection(topCPU, busiestOfLate("pve_cpu_usage_ratio", ` * (pve_cpu_usage_limit or pve_cpu_usage_limit offset $__range)`))
+	return preselection(topCPU, busiestOfLate("pve_cpu_usage_ratio", ` * `+atEitherEnd("pve_cpu_usage_limit")))
 }
 
 func topMemoryVariable() Variable {

@@ -1,10 +1,6 @@
 package dashboards
 
-import (
-	"strings"
-
-	"github.com/quorate/quorate/internal/pve"
-)
+import "github.com/quorate/quorate/internal/pve"
 
 // ha returns the page about the HA manager: what it would do if a node failed now, and what it has done.
 func ha() Dashboard {
@@ -81,22 +77,24 @@ const onOfflineNodes = ` and on (cluster, instance, node) label_replace(pve_up{C
 func haStopped(guests string) string { return `(pve_ha_state{` + guests + `, state="stopped"} == 1)` }
 
 // haBarsVariable has the chosen HA guests if there are at most twenty. Otherwise it has at most twenty with a fault: first those that have
-// one now, and then those that had one in the time range. For the past, it reads only metrics that exist around a fault.
+// one now, and then those that were off for longest in the time range. For the past, it reads only metrics that exist around a fault. They
+// stay at 0 for a short one. The guests of the last hour count, because no exporter lists any while the cluster has no quorum.
 func haBarsVariable() Variable {
 	const chosen = `CLUSTER, id=~"$guest"`
 	const listed = `pve_ha_service_node_info{` + chosen + `}`
-	const haGuests = `group by (cluster, id) (` + listed + ` or ` + listed + ` offset $__range or pve_ha_requested_state{` + chosen + `, state="started"})`
+	const haGuests = `group by (cluster, id) (last_over_time(` + listed + `[1h]) or ` + listed + ` offset $__range
+  or pve_ha_requested_state{` + chosen + `, state="started"})`
 
-	now := []string{`pve_ha_state{` + chosen + `, state=~"error|freeze"} > 0`}
-	var past []string
-	for _, metric := range []string{"quorate_ha_condition_seconds", "quorate_guest_outage_info", "quorate_guest_down"} {
-		faults := metric + `{` + chosen + `, id!=""}`
-		now = append(now, faults+` > 0`)
-		past = append(past, `max_over_time(`+faults+`[$__range]) > 0`)
-	}
+	const conditions = `quorate_ha_condition_seconds{` + chosen + `, id!=""}`
+	const outages = `quorate_guest_outage_info{` + chosen + `}`
+	const down = `quorate_guest_down{` + chosen + `}`
+	const now = `group by (cluster, id) (pve_ha_state{` + chosen + `, state=~"error|freeze"} > 0
+    or ` + conditions + ` > 0 or ` + outages + ` or ` + down + ` > 0)`
+	const scrapesWithFault = `count_over_time(` + conditions + `[$__range])
+    or sum_over_time(` + outages + `[$__range]) or sum_over_time(` + down + `[$__range])`
 
-	return preselection(haBars, `topk(20, `+haGuests+` * (2 * group by (cluster, id) (`+strings.Join(now, " or ")+`)
-  or group by (cluster, id) (`+strings.Join(past, " or ")+`)))
+	return preselection(haBars, `topk(20, `+haGuests+` * sum by (cluster, id) (label_replace(1e9 * `+now+`, "when", "now", "", "")
+  or max by (cluster, id) (`+scrapesWithFault+`)))
 or `+haGuests+` and on (cluster) count by (cluster) (`+haGuests+`) <= 20`)
 }
 
@@ -117,7 +115,7 @@ and on (cluster, id) (` + haRunning(guests) + quorumInStep + `)`
 
 func haGuestTimeline() Panel {
 	const about = "HA state of each guest. A gap means that the cluster had no quorum. " +
-		"With more than 20 HA guests, it has at most 20 that had a fault in the time range. Choose others in the menu."
+		"With more than 20 HA guests, it has at most 20 with a fault: now, or for longest in the time range. Choose others in the menu."
 	return timeline("Guests", about, haHistory(), guestLegend, haWords()...).
 		none("no guest with a fault, or no HA data").atMostPoints(guestPoints).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode")
 }

@@ -8,14 +8,14 @@ func diskTable() Panel {
 		return code + ` * ` + disk(`state{CLUSTER, node=~"$node", state=~"`+states+`"}`)
 	}
 	failing := disk(`failing{CLUSTER, node=~"$node"}`)
-	ioErrors := `4 * clamp_max(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0, 1)`
+	ioErrors := `3 * clamp_max(` + disk(`io_errors{CLUSTER, node=~"$node"}`) + ` > 0, 1)`
 	withAlert := func(faults string) string {
 		return disk(`info{CLUSTER, node=~"$node"} and on (cluster, node, model, serial) (` + faults + `)`)
 	}
 	excused := `-1 * ` + withAlert(`quorate_disk_failing == 1 and on (cluster, node, model, serial) quorate_alert_value{alert="DiskFailing"} == 0`)
-	wornOut := `5 * ` + withAlert(pastLimit("DiskWearOut"))
-	states := excused + "\nor " + failing + ` == 1 or ` + state("2", "unreadable|missing") + ` or ` + ioErrors + "\nor " + wornOut +
-		"\nor " + failing + ` or ` + state("3", "no_data")
+	wornOut := `2 * ` + withAlert(pastLimit("DiskWearOut"))
+	states := excused + "\nor 5 * " + failing + ` > 0 or ` + state("4", "unreadable|missing") + ` or ` + ioErrors + "\nor " + wornOut +
+		"\nor " + failing + ` or ` + state("1", "no_data")
 
 	return table("Disks", "Disks of each node, also those that are lost or have no health data. With only a token, it has the state and the wear.",
 		[]Key{
@@ -23,8 +23,8 @@ func diskTable() Panel {
 			{Label: "model", Title: "Model", example: "SAMSUNG MZQL23T8HCLS-00A07"}, {Label: "serial", Title: "Serial", example: "PHYF000000003P8EGN"},
 		},
 		Column{Title: "State", Expr: states, Words: []Word{
-			{0, "OK", green, ""}, {1, "failing", orange, "DiskFailing"}, {2, "lost", orange, "DiskLost"}, {3, "no health data", orange, "DiskHealthUnknown"},
-			{4, "I/O errors", orange, "DiskErrors"}, {5, "worn out", orange, "DiskWearOut"}, {-1, "fails, as usual", transparent, ""},
+			{0, "OK", green, ""}, {1, "no health data", orange, "DiskHealthUnknown"}, {2, "worn out", orange, "DiskWearOut"},
+			{3, "I/O errors", orange, "DiskErrors"}, {4, "lost", orange, "DiskLost"}, {5, "failing", orange, "DiskFailing"}, {-1, "fails, as usual", transparent, ""},
 		}},
 		Column{Title: "Wear", Expr: disk(`wear_ratio{CLUSTER, node=~"$node"}`), Unit: "percentunit"},
 		Column{Title: "Errors", Expr: disk(`errors{CLUSTER, node=~"$node", type="media"}`), Steps: []Step{from(50, orange, "DiskDamaged")}},

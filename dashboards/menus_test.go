@@ -117,6 +117,9 @@ func TestNoQueryFailsWhileExportersDisagreeAboutGuests(t *testing.T) {
 		eachQuery(func(expr string, _ When) {
 			tests = append(tests, exprTest{Expr: "count(" + ofAll(expr) + ") < 0", At: at(s.step)})
 		})
+		for _, v := range []Variable{topCPUVariable(), topMemoryVariable(), haBarsVariable()} {
+			tests = append(tests, exprTest{Expr: "count(" + ofAll(queryResult.ReplaceAllString(v.Query, "$1")) + ") < 0", At: at(s.step)})
+		}
 	}
 	promtool(t, inputs, tests)
 }

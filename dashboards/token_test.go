@@ -179,7 +179,7 @@ func TestATokenFillsTheTablesOfDisksAndPools(t *testing.T) {
 		`quorate_thin_pool_metadata_ratio{cluster="a",node="pve1",pool="pve/data"}`:     "0.5",
 	})
 	withoutRules(t, append(withToken("pve1", "pve2"), inputs...),
-		columnTest(diskTable(), 0, sample{`{node="pve1",device="sda"}`, 1}, sample{`{node="pve2",device="sda"}`, 0}),
+		columnTest(diskTable(), 0, sample{`{node="pve1",device="sda"}`, 5}, sample{`{node="pve2",device="sda"}`, 0}),
 		columnTest(zfsPoolTable(), 0, sample{`{node="pve1",pool="rpool"}`, 2}, sample{`{node="pve2",pool="rpool"}`, 1}),
 		columnTest(thinPoolTable(), 2, sample{`{node="pve1",pool="pve/data"}`, 0.5}))
 }
