@@ -21,13 +21,14 @@ func atEitherEnd(selector string) string {
 // busiestOfLate has the ten chosen guests with the highest peak of a metric in the last hour of the time range, and the ten of its last
 // day. weight follows the peak, and may be empty.
 func busiestOfLate(metric, weight string) string {
-	const unlessBeforeRange = `
-  unless on (cluster, instance) timestamp(up{CLUSTER}) < min_over_time(timestamp(up{CLUSTER})[$__range:1m] @ end())`
-	top := func(period string) string {
-		return `topk(10, max by (cluster, id) (max_over_time((` + metric + `{CLUSTER}` + unlessBeforeRange + `)[` + period + `])` + weight + `)
+	const stepTime = `(0 * up{CLUSTER} + time())` // timestamp() would need seconds for a week
+	top := func(period, step string) string {
+		unlessBeforeRange := `
+  unless on (cluster, instance) ` + stepTime + ` < min_over_time(` + stepTime + `[$__range:` + step + `] @ end())`
+		return `topk(10, max by (cluster, id) (max_over_time((` + metric + `{CLUSTER}` + unlessBeforeRange + `)[` + period + `:` + step + `])` + weight + `)
   and on (cluster, id) ` + atEitherEnd(chosenGuests) + `)`
 	}
-	return top("1h:1m") + " or " + top("1d:10m")
+	return top("1h", "1m") + " or " + top("1d", "10m")
 }
 
 func topCPUVariable() Variable {
