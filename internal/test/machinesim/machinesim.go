@@ -1,0 +1,113 @@
+// Package machinesim is a machine for the tests of `quorate connect`: a temporary folder, and a systemd that only keeps the state of units.
+package machinesim
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/connect/machine"
+)
+
+// A Sim has the units of a machine, and the commands that were run on it.
+type Sim struct {
+	*machine.Machine
+
+	// OnUnit is called for start, restart, reload and stop. Its error fails the command. It can be nil.
+	OnUnit func(verb, unit string) error
+	// Other runs all commands that the Sim does not know, such as apt-get. If it is nil, they fail.
+	Other machine.Runner
+
+	mu       sync.Mutex
+	units    map[string]machine.UnitState
+	commands []string
+}
+
+// New returns a machine with systemd, and with the groups prometheus and grafana.
+func New(t testing.TB) *Sim {
+	t.Helper()
+	s := &Sim{units: map[string]machine.UnitState{}}
+	s.Machine = &machine.Machine{Root: t.TempDir(), Run: s.run, Clock: wait.WallClock{}, Log: slog.New(slog.DiscardHandler)}
+
+	groups := fmt.Appendf(nil, "prometheus:x:%d:\ngrafana:x:%[1]d:\n", os.Getgid())
+	if err := s.Write(machine.File{Path: "/etc/group", Data: groups, Mode: 0o644}); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(s.Path("/run/systemd/system"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// SetUnit sets the state of a unit.
+func (s *Sim) SetUnit(unit string, state machine.UnitState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.units[unit] = state
+}
+
+// Commands returns all commands so far, each as one line.
+func (s *Sim) Commands() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.commands)
+}
+
+func (s *Sim) run(ctx context.Context, argv ...string) (string, error) {
+	line := strings.Join(argv, " ")
+	unit := argv[len(argv)-1]
+	s.mu.Lock()
+	s.commands = append(s.commands, line)
+	state := s.units[unit]
+	s.mu.Unlock()
+
+	verb := ""
+	if argv[0] == "systemctl" {
+		verb = argv[1]
+	}
+	switch {
+	case verb == "daemon-reload":
+		return "", nil
+	case verb == "show" && strings.Contains(line, "ActiveState"):
+		return show(state), nil
+	case verb == "enable", verb == "disable":
+		state.Enabled = verb == "enable"
+	case verb == "reload" && !state.Active:
+		return "", fmt.Errorf("%s is not active, cannot reload", unit)
+	case verb == "start", verb == "restart", verb == "reload", verb == "stop":
+		if s.OnUnit != nil {
+			if err := s.OnUnit(verb, unit); err != nil {
+				return "", err
+			}
+		}
+		state.Active = verb != "stop"
+	case s.Other != nil:
+		return s.Other(ctx, argv...)
+	default:
+		return "", fmt.Errorf("the simulated machine has no command `%s`", line)
+	}
+
+	state.Exists = true
+	s.SetUnit(unit, state)
+	return "", nil
+}
+
+func show(state machine.UnitState) string {
+	load, file, active := "not-found", "disabled", "inactive"
+	if state.Exists {
+		load = "loaded"
+	}
+	if state.Enabled {
+		file = "enabled"
+	}
+	if state.Active {
+		active = "active"
+	}
+	return "LoadState=" + load + "\nActiveState=" + active + "\nUnitFileState=" + file + "\n"
+}
