@@ -137,6 +137,10 @@ func (p *statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clu
 // checkSetup returns an error if this exporter lacks a collector or a pager. Its verdict would then miss faults that `quorate status
 // --direct` finds by asking each node.
 func checkSetup(s cluster.State, f collector.Facts) error {
+	if s.Remote { // `quorate connect` shows its verdict. `quorate status` takes only that of its own node
+		return nil
+	}
+
 	ran := f.By(metricname.ScrapeCollectorSuccess, "collector")
 	// These collectors must be on. If one is off, the verdict wrongly assumes that the cluster lacks its subject, for example that it has
 	// no Ceph.
