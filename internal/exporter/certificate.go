@@ -15,8 +15,8 @@ import (
 // the exporter does not start. The limit is far below callTimeout, so that this request succeeds even while /etc/pve hangs.
 const secretsTimeout = time.Second
 
-// An ownCertificate renews the certificate that `quorate setup --secure` has created. It runs in the root process, because only that
-// process may see the key of the CA.
+// An ownCertificate renews the certificate that `quorate setup --secure` or `quorate connect` has created. It runs in the root process,
+// because only that process may see the key of the CA.
 type ownCertificate struct {
 	keyPairFile, secretsFile string
 

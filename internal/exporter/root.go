@@ -149,6 +149,8 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 
 	if web == secure.WebConfig {
 		config.certificate = newOwnCertificate(secure.KeyPairFile, secure.SecretsFile, log)
+	} else if secrets := pageSecretsOf(web); secrets != "" {
+		config.certificate = newOwnCertificate(filepath.Join(filepath.Dir(web), secure.PageKeyPair), secrets, log)
 	}
 	all[readCertificate] = privsep.Handler{Read: func(context.Context) (any, error) {
 		failed := config.certificate != nil && config.certificate.failed.Load()

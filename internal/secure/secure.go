@@ -91,13 +91,20 @@ const (
 // ParsePassword reads the content of PasswordFile. It refuses a password with invisible or damaged characters, unless a node already uses
 // that password. To check that, it needs installed, which has the content of WebConfig on each node.
 func ParsePassword(data []byte, installed ...string) (string, error) {
+	usesIt := func(password string) bool {
+		return slices.ContainsFunc(installed, func(config string) bool { return isWebConfigFor(config, password, new(Hashes)) })
+	}
+	return parsePassword(PasswordFile, data, usesIt)
+}
+
+// parsePassword reads the file at path. isInUse is asked about a password with invisible or damaged characters.
+func parsePassword(path string, data []byte, isInUse func(password string) bool) (string, error) {
 	text, rest, _ := strings.Cut(textfile.Decode(data), "\n")
 	if len(text) < shortestPassword || len(text) > longestPassword || strings.TrimSpace(rest) != "" {
-		return "", fmt.Errorf("%s must have one line with a password of %d to %d bytes", PasswordFile, shortestPassword, longestPassword)
+		return "", fmt.Errorf("%s must have one line with a password of %d to %d bytes", path, shortestPassword, longestPassword)
 	}
-	usesIt := func(config string) bool { return isWebConfigFor(config, text, new(Hashes)) }
-	if cause := textfile.PasswordCause(text); cause != "" && !slices.ContainsFunc(installed, usesIt) {
-		return "", fmt.Errorf("%s, line 1: the password %s", PasswordFile, cause)
+	if cause := textfile.PasswordCause(text); cause != "" && !isInUse(text) {
+		return "", fmt.Errorf("%s, line 1: the password %s", path, cause)
 	}
 	return text, nil
 }
@@ -149,9 +156,12 @@ func (s Secrets) commonFiles() []File {
 
 // webConfig returns the content of WebConfig. hash is the bcrypt hash of the password of User. The file has no entry for PagerUser,
 // because the exporter adds that login itself.
-func webConfig(hash string) []byte {
-	return fmt.Appendf(nil, "# Written by `quorate setup --secure`, which overwrites your changes.\n"+
-		"tls_server_config:\n  cert_file: %[1]s\n  key_file: %[1]s\nbasic_auth_users:\n  %s: %q\n", KeyPairFile, User, hash)
+func webConfig(hash string) []byte { return webConfigOf("setup --secure", KeyPairFile, hash) }
+
+// webConfigOf returns the web configuration that a command of quorate writes.
+func webConfigOf(command, keyPairFile, hash string) []byte {
+	return fmt.Appendf(nil, "# Written by `quorate %s`, which overwrites your changes.\n"+
+		"tls_server_config:\n  cert_file: %[2]s\n  key_file: %[2]s\nbasic_auth_users:\n  %s: %q\n", command, keyPairFile, User, hash)
 }
 
 // Outdated returns the paths of the files on a node that must be written again. have has their current contents by path. Files makes a
@@ -172,12 +182,17 @@ func (s Secrets) Outdated(have map[string]string, n Node, password string, hashe
 }
 
 func isWebConfigFor(text, password string, hashes *Hashes) bool {
+	hash := hashOfUser(text)
+	return text == string(webConfig(hash)) && hashes.matches(hash, password)
+}
+
+// hashOfUser returns the password hash of User in a web configuration, or "".
+func hashOfUser(text string) string {
 	var config struct {
 		Users map[string]string `yaml:"basic_auth_users"`
 	}
 	if yaml.Unmarshal([]byte(text), &config) != nil {
-		return false
+		return ""
 	}
-	hash := config.Users[User]
-	return text == string(webConfig(hash)) && hashes.matches(hash, password)
+	return config.Users[User]
 }
