@@ -40,14 +40,19 @@ func OnThisNode() ClusterFile {
 	}
 }
 
+// ConnectNode prepares the login to one node over SSH as root. The node has the name host in the result.
+func ConnectNode(ctx context.Context, host string, r spec.Resolver, redact *ui.Redactor, connection Connection) (*nodes.Fleet, error) {
+	c := &spec.Cluster{}
+	c.Spec.Access.SSH = rootSSH()
+	c.Spec.Nodes = []spec.Node{{Name: host}}
+	return Connect(ctx, c, r, redact, connection)
+}
+
 // FileFromNode is FileFromCluster for a remote node, to which it logs in over SSH as root. host is a host name, an address, or an alias in
 // ~/.ssh/config.
 func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *ui.Redactor, connection Connection) (*spec.Cluster, error) {
 	host = strings.TrimPrefix(host, "root@")
-	c := &spec.Cluster{Metadata: spec.Metadata{Name: host}}
-	c.Spec.Access.SSH = rootSSH()
-	c.Spec.Nodes = []spec.Node{{Name: host}}
-	fleet, err := Connect(ctx, c, r, redact, connection)
+	fleet, err := ConnectNode(ctx, host, r, redact, connection)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +61,7 @@ func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *ui.
 		text, err := nodes.Read(ctx, fleet.Shell(host), filepath.Join(pve.DefaultFilesRoot, name))
 		return []byte(text), err
 	}
-	c, err = FileFromCluster(ctx, readOverSSH, connection.StateDir)
+	c, err := FileFromCluster(ctx, readOverSSH, connection.StateDir)
 
 	// A standalone node has no address in /etc/pve, so the connections use host.
 	if err == nil && len(c.Spec.Nodes) == 1 && !c.Spec.Nodes[0].Management.IsValid() {

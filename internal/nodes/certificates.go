@@ -198,11 +198,15 @@ func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509
 	if err != nil {
 		return nil, &LostError{Node: a.host.Name, What: "read the certificate of " + a.host.API, Err: withoutAddress(err)}
 	}
-	key := HostKey{Node: a.host.Name, Addr: a.host.API, Type: certificateType, Fingerprint: pve.FormatFingerprint(sha256.Sum256(cert.Raw))}
-	if err := a.fleet.cfg.Confirm([]HostKey{key}); err != nil {
+	if err := a.fleet.cfg.Confirm([]HostKey{CertificateKey(a.host.Name, a.host.API, cert)}); err != nil {
 		return nil, fmt.Errorf("%s: the certificate of the API cannot be read over SSH (%w), and was not confirmed: %w", a.host.Name, sshErr, err)
 	}
 	return []*x509.Certificate{cert}, nil
+}
+
+// CertificateKey returns the certificate of a node's API in the form in which the user confirms it.
+func CertificateKey(node, addr string, cert *x509.Certificate) HostKey {
+	return HostKey{Node: node, Addr: addr, Type: certificateType, Fingerprint: pve.FormatFingerprint(sha256.Sum256(cert.Raw))}
 }
 
 // withoutAddress removes the prefix such as "dial tcp 192.0.2.1:22" from a network error, for a message that names the address itself.

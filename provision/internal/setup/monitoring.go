@@ -72,21 +72,25 @@ func planAccess(o *op.Op) ([]engine.Change, error) {
 		return nil, err
 	}
 
-	var changes []engine.Change
-	if user.ID == "" {
-		changes = append(changes, engine.Change{
-			Text: "create the user " + m.User, Path: "user/" + m.User, To: "exists", Action: engine.Create,
-			Do: o.Do(func(o *op.Op) error {
-				return o.Send("", "POST", "/access/users", pve.Params{"userid": m.User, "comment": userComment})
-			}),
-		})
-	}
-	changes = append(changes, planGrant(o.Env, acl, "users", m.User)...)
-	changes = append(changes, token...)
+	changes := append(planUser(o.Env, acl, user), token...)
 	if m.Token.PrivSep {
 		changes = append(changes, planGrant(o.Env, acl, "tokens", tokenID(o.Env))...)
 	}
 	return changes, nil
+}
+
+// planUser plans the API user of the exporter and its role. user is the result of readAccount.
+func planUser(e *op.Env, acl []proxmox.ACL, user pve.User) (changes []engine.Change) {
+	id := e.Want().Monitoring.User
+	if user.ID == "" {
+		changes = append(changes, engine.Change{
+			Text: "create the user " + id, Path: "user/" + id, To: "exists", Action: engine.Create,
+			Do: e.Do(func(o *op.Op) error {
+				return o.Send("", "POST", "/access/users", pve.Params{"userid": id, "comment": userComment})
+			}),
+		})
+	}
+	return append(changes, planGrant(e, acl, "users", id)...)
 }
 
 // planGrant plans to give the role in spec.monitoring.role to who on the path /, unless who has it there. kind is the API parameter that

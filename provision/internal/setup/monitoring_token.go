@@ -80,11 +80,18 @@ func expiresSoon(o *op.Op, t *pve.Token) (bool, error) {
 		return false, err
 	}
 
-	now := o.Clock.Now()
-	remaining := t.Expire.V - now.Unix()
-	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix()) // seconds that a new token would be valid; 0 without a token policy
-	return remaining < lifetime/3, nil
+	return TokenIsDue(time.Unix(t.Expire.V, 0), options[""], o.Clock.Now()), nil
 }
+
+// TokenIsDue is expiresSoon for a token that expires at end, in a cluster with these options.
+func TokenIsDue(end time.Time, options pve.Options, now time.Time) bool {
+	remaining := end.Unix() - now.Unix()
+	lifetime := max(0, options.TokenExpiry(now)-now.Unix()) // seconds that a new token would be valid; 0 without a token policy
+	return remaining < lifetime/3
+}
+
+// expiryDate formats the expiry of a token, which is in seconds since 1970.
+func expiryDate(expiry int64) string { return time.Unix(expiry, 0).UTC().Format(time.DateOnly) }
 
 // planToken plans the token of the exporter. old is nil if it does not exist.
 func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
@@ -112,8 +119,7 @@ func planToken(o *op.Op, acl []proxmox.ACL, old *pve.Token) ([]engine.Change, er
 	id := tokenID(o.Env)
 	switch {
 	case renewal.obstacle != "" && !renewal.required:
-		end := time.Unix(old.Expire.V, 0).UTC().Format(time.DateOnly)
-		text := "the API token " + id + " has the expiry date " + end + ", and this run does not renew it"
+		text := "the API token " + id + " has the expiry date " + expiryDate(old.Expire.V) + ", and this run does not renew it"
 		return []engine.Change{{Text: text, Path: "token/" + id, Action: engine.Noop, Note: renewal.obstacle}}, nil
 	case renewal.due:
 		kept := settingsToKeep(pending, old, acl, id)

@@ -63,9 +63,28 @@ func installedByHand(o *op.Op, node string) ([]string, error) {
 	return []string{node}, nil
 }
 
-// planAccountRemoval plans to remove the exporter's API token and its API user, each only if quorate has created it. The API user also
-// stays if it has another token. Proxmox VE removes their ACL entries with them. The token's files on this machine are removed too.
+// planAccountRemoval is planTokenRemoval, and also removes the token's files on this machine.
 func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
+	changes, err := planTokenRemoval(o)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, path := range []string{o.TokenFile(), pendingTokenPath(o.Env)} {
+		text, err := o.LocalFile(path)
+		if err != nil {
+			return nil, err
+		}
+		if text != "" {
+			changes = append(changes, o.Remove("", "secret"+path, path, func(o *op.Op) error { return o.Files.Remove(path) }))
+		}
+	}
+	return changes, nil
+}
+
+// planTokenRemoval plans to remove the exporter's API token and its API user, each only if quorate has created it. The API user also
+// stays if it has another token. Proxmox VE removes their ACL entries with them.
+func planTokenRemoval(o *op.Op) ([]engine.Change, error) {
 	members, err := o.Cluster()
 	if err != nil {
 		return nil, err
@@ -91,16 +110,6 @@ func planAccountRemoval(o *op.Op) ([]engine.Change, error) {
 		changes = append(changes, o.Remove("", "user/"+m.User, "the user "+m.User, func(o *op.Op) error {
 			return o.Send("", "DELETE", "/access/users/"+url.PathEscape(m.User), nil)
 		}))
-	}
-
-	for _, path := range []string{o.TokenFile(), pendingTokenPath(o.Env)} {
-		text, err := o.LocalFile(path)
-		if err != nil {
-			return nil, err
-		}
-		if text != "" {
-			changes = append(changes, o.Remove("", "secret"+path, path, func(o *op.Op) error { return o.Files.Remove(path) }))
-		}
 	}
 	return changes, nil
 }
