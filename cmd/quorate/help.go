@@ -17,7 +17,7 @@ const introduction = "The exporter serves metrics and a status page on port 9921
 // parent, so that the help fits on a screen.
 func commandGroups() []cli.Group {
 	return []cli.Group{
-		{Title: "Set up monitoring", Commands: []string{"serve", "check", "setup", "pager install", "pager test", "silence", "bundle"}},
+		{Title: "Set up monitoring", Commands: []string{"connect", "serve", "check", "setup", "pager install", "pager test", "silence", "bundle"}},
 		{Title: "Find problems and risks", Commands: []string{"status", "runbook", "history", "report", "what-if", "audit", "accept"}},
 		{Title: "Operate a cluster", Commands: []string{"migrate", "maintenance", "rolling-update", "shutdown", "operation", "backup", "drill"}},
 		{Title: "Build and repair a cluster", Commands: []string{"provision", "node add", "node remove", "osd replace"}},
@@ -81,7 +81,7 @@ func specialExitCodes() map[string]cli.Entry {
 func examples() map[string][]cli.Entry {
 	return map[string][]cli.Entry{
 		"": {
-			{Term: "quorate serve --pve.url pve1 --pve.token-file token --pve.ca-file ca.pem", Text: "On any machine: run the exporter with an API token."},
+			{Term: "quorate connect pve1 --notify ntfy://ntfy.sh/TOPIC", Text: "On a machine outside the cluster: set up the monitoring and its alerts."},
 			{Term: "quorate setup", Text: "On a node: install the exporter and its status page on all nodes."},
 			{Term: "quorate status --host pve1", Text: "On your own machine: show what is wrong with the cluster of pve1."},
 			{Term: "quorate runbook NodeDown", Text: "Show what to do about an alert."},

@@ -87,8 +87,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 // newApplication returns the parser with all commands.
 func newApplication() (*kingpin.Application, []subcommand) {
 	app := kingpin.New("quorate", "Monitoring, alerting and provisioning for Proxmox VE + Ceph clusters.\n\n"+
-		"To monitor a cluster, run `quorate serve --pve.url URL` with a token, or `quorate setup` on a node. "+
-		"Then add core.yaml to your Prometheus, or run `quorate pager install`. `quorate COMMAND --help` describes a command.")
+		"To monitor a cluster, run `quorate connect NODE --notify URL` on another machine. "+
+		"Or run `quorate setup` on a node, and then `quorate pager install`. `quorate COMMAND --help` describes a command.")
 	help := func(selected *kingpin.CmdModel) string {
 		p := describe(app)
 		if selected == nil {
@@ -112,7 +112,7 @@ func newApplication() (*kingpin.Application, []subcommand) {
 // addCommands adds all commands to app.
 func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
 	all := slices.Concat(
-		[]subcommand{newSetupCommand(app), newCheckCommand(app)},
+		[]subcommand{newConnectCommand(app, log), newSetupCommand(app), newCheckCommand(app)},
 		newPagerCommands(app),
 		newSilenceCommands(app),
 		newOperateCommands(app),

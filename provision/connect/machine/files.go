@@ -46,7 +46,7 @@ func (m *Machine) Write(f File) error {
 	if err := m.Mark(f.Marks...); err != nil {
 		return err
 	}
-	if err := m.makeDir(filepath.Dir(f.Path)); err != nil {
+	if err := m.MakeDir(filepath.Dir(f.Path)); err != nil {
 		return err
 	}
 
@@ -56,12 +56,12 @@ func (m *Machine) Write(f File) error {
 	})
 }
 
-// makeDir creates a directory and its parents. The umask does not apply, because services with other users read the files.
-func (m *Machine) makeDir(dir string) error {
+// MakeDir creates a directory and its parents. The umask does not apply, because services with other users read the files.
+func (m *Machine) MakeDir(dir string) error {
 	if m.Exists(dir) {
 		return nil
 	}
-	if err := m.makeDir(filepath.Dir(dir)); err != nil {
+	if err := m.MakeDir(filepath.Dir(dir)); err != nil {
 		return err
 	}
 

@@ -1,0 +1,221 @@
+package connect
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/examples"
+	"github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The files that all instances share, at the places of `make install`.
+const (
+	programFile = "/usr/local/bin/quorate"
+	unitFile    = "/usr/local/lib/systemd/system/quorate@.service"
+)
+
+//go:embed alerts.yaml
+var exampleAlerts string
+
+// ownFiles returns the names of the files of an instance that a run can replace.
+func ownFiles() []string { return append([]string{flagsName, tokenName, caName}, pageFiles()...) }
+
+// privateFile returns a file that only root can read, and whose change needs a restart of the instance.
+func (i instance) privateFile(name string, data []byte) machine.File {
+	return machine.File{Path: i.file(name), Data: data, Mode: 0o600, Marks: []string{i.unit()}}
+}
+
+// recordStep returns the step that stores the record, and prepares the directory of the instance.
+func (r *Run) recordStep(t *target) engine.Step {
+	file := machine.File{Path: t.recordFile(), Data: t.wantRecord.text(), Mode: 0o600, Marks: []string{t.proofMark()}}
+	file.Text = "save the settings of this run in " + file.Path
+	if t.record == nil && t.token != "" {
+		file.Text = "take over " + t.unit() + ", and save a copy of its files in " + file.Path
+	}
+
+	return engine.Step{Name: "instance", Title: t.unit(), Plan: func(context.Context) ([]engine.Change, error) {
+		changes, err := r.Machine.PlanFiles(file)
+		return append(changes, r.planDirectory(t.instance)...), err
+	}}
+}
+
+// dirMode lets the service, which has its own user, open alerts.yaml.
+const dirMode = 0o711
+
+func (r *Run) planDirectory(i instance) []engine.Change {
+	info, err := os.Stat(r.Machine.Path(i.dir()))
+	if err == nil && info.Mode().Perm() == dirMode {
+		return nil
+	}
+
+	text := "let the service read " + i.file(alertsName) + "; only root can read the other files there"
+	c := machine.Change(i.dir(), text, func(context.Context) error { return r.openDirectory(i) })
+	if err != nil {
+		c.Action = engine.Create
+		c.Text = "create " + i.dir()
+	}
+	return []engine.Change{c}
+}
+
+// openDirectory gives the directory of an instance its mode. The old mode may have been all that protected a token, or a copy of it.
+func (r *Run) openDirectory(i instance) error {
+	if err := r.Machine.MakeDir(i.dir()); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(r.Machine.Path(i.dir()))
+	if err != nil {
+		return err
+	}
+
+	for _, e := range entries {
+		info, err := e.Info()
+		if err != nil {
+			return err
+		}
+		if e.Name() == alertsName || e.Type() == fs.ModeSymlink {
+			continue
+		}
+		if err := os.Chmod(r.Machine.Path(i.file(e.Name())), info.Mode().Perm()&0o700); err != nil {
+			return err
+		}
+	}
+	return os.Chmod(r.Machine.Path(i.dir()), dirMode)
+}
+
+// programStep returns the step that installs the running program and the unit.
+func (r *Run) programStep(t *target) engine.Step {
+	return engine.Step{Name: "program", Title: "the program and its unit", Plan: func(context.Context) ([]engine.Change, error) {
+		unit, err := fs.ReadFile(examples.Services(), "systemd/quorate@.service")
+		if err != nil {
+			return nil, err
+		}
+		old, err := r.Machine.Read(unitFile)
+		if err != nil {
+			return nil, err
+		}
+
+		files := []machine.File{{Path: programFile, Data: t.program, Mode: 0o755, Text: "copy this program to " + programFile}}
+		if old != nil && !bytes.Equal(old, unit) { // the user may have edited it
+			files = append(files, machine.File{Path: unitFile + ".old", Data: old, Mode: 0o644, Text: "save the old unit as " + unitFile + ".old"})
+		}
+		changes, err := r.Machine.PlanFiles(append(files, machine.File{Path: unitFile, Data: unit, Mode: 0o644, Marks: []string{t.unit()}})...)
+		if err != nil {
+			return nil, err
+		}
+
+		notes, err := r.noteOtherPrograms(t)
+		return append(changes, notes...), err
+	}}
+}
+
+// programLine returns the line of the drop-in that names the program. With it, a new program changes a file, and so restarts the service,
+// also if `make install` has installed that program.
+func (t *target) programLine() string {
+	return fmt.Sprintf("# The SHA-256 sum of the program: %x\n", t.programSum)
+}
+
+// noteOtherPrograms names the other instances that this run does not upgrade.
+func (r *Run) noteOtherPrograms(t *target) (notes []engine.Change, _ error) {
+	for _, other := range t.others {
+		dropIn, err := r.Machine.Read(other.dropIn())
+		if err != nil {
+			return nil, err
+		}
+		if dropIn != nil && !bytes.Contains(dropIn, []byte(t.programLine())) {
+			notes = append(notes, machine.Note(other.unit(), other.unit()+" was set up by another version: run `quorate connect --name "+other.name+"` too"))
+		}
+	}
+	return notes, nil
+}
+
+// dropInFile returns the settings that the unit needs for the page. As a drop-in, they also apply to a user's own copy of the unit.
+func (t *target) dropInFile() machine.File {
+	text := "# Written by `quorate connect`, which overwrites your changes.\n" + t.programLine() + "[Service]\n"
+	for _, name := range []string{secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets} {
+		text += "LoadCredential=" + name + ":" + t.file(name) + "\n"
+	}
+	text += "Environment=" + exporter.AlertsVariable + "=" + t.file(alertsName) + "\n"
+	return machine.File{Path: t.dropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{t.unit()}}
+}
+
+// flagsBlock returns the flags that the command writes. prometheus is the URL from which the page reads its history, or "".
+func (t *target) flagsBlock(prometheus string) []flagLine {
+	block := append(slices.Clone(t.api.lines), flagLine{}, newFlagLine(flagToken, tokenName))
+	if t.api.ca != nil {
+		block = append(block, newFlagLine(flagCA, caName))
+	}
+	block = append(block, newFlagLine(flagListen, ":"+strconv.Itoa(t.wantRecord.Port)), newFlagLine(flagWebConfig, secure.PageWebConfig))
+	if prometheus != "" && valuesOf(t.flags.own, flagPrometheus) == nil {
+		block = append(block, newFlagLine(flagPrometheus, prometheus))
+	}
+	return block
+}
+
+// exporterStep returns the step that writes the files of the instance, and starts it. The flags are written last, so that the service can
+// start after each change.
+func (r *Run) exporterStep(t *target) engine.Step {
+	return engine.Step{Name: "exporter", Title: "the service and its status page", Plan: func(ctx context.Context) ([]engine.Change, error) {
+		var changes []engine.Change
+		for i, note := range t.api.notes {
+			changes = append(changes, machine.Note("url/"+strconv.Itoa(i), note))
+		}
+
+		var files []machine.File
+		if t.api.ca != nil {
+			files = append(files, t.privateFile(caName, t.api.ca))
+		}
+		if !r.Machine.Exists(t.file(alertsName)) {
+			alerts := machine.File{Path: t.file(alertsName), Data: []byte(exampleAlerts), Mode: 0o644}
+			alerts.Text = "write examples of own limits and exceptions to " + alerts.Path
+			files = append(files, alerts)
+		}
+		files = append(append(files, t.page.files(t.instance)...), t.dropInFile(), t.privateFile(flagsName, t.wantFlags.text()))
+		writes, err := r.Machine.PlanFiles(files...)
+		if err != nil {
+			return nil, err
+		}
+
+		isOutdated := r.isTokenPending(t)
+		for i, c := range writes {
+			isOutdated = isOutdated || c.Path != t.file(alertsName) && c.Path != t.file(secure.PageCA)
+			if c.Path == t.file(flagsName) {
+				writes[i].Impacts = t.flagImpacts()
+			}
+		}
+
+		service, err := r.Machine.PlanService(ctx, t.unit(), "restart", isOutdated)
+		return slices.Concat(changes, writes, service), err
+	}}
+}
+
+// isTokenPending reports whether the step before this one has yet to write a token.
+func (r *Run) isTokenPending(t *target) bool {
+	saved, _ := r.readToken(t.instance) // a file without a token is replaced
+	if t.wantToken == "" {
+		return saved == t.token
+	}
+	return saved != t.wantToken
+}
+
+// flagImpacts returns the lines of the plan that show how the flags change.
+func (t *target) flagImpacts() (impacts []engine.Impact) {
+	for _, flag := range t.flags.notIn(t.wantFlags) {
+		impacts = append(impacts, engine.Impact{Text: "- " + flag})
+	}
+	for _, flag := range t.wantFlags.notIn(t.flags) {
+		impacts = append(impacts, engine.Impact{Text: "+ " + flag})
+	}
+	if t.token != "" && t.flags.value(flagWebConfig) == "" {
+		impacts = append(impacts, engine.Impact{Text: "From now on, the page and the metrics need HTTPS and a login, also for a Prometheus on another machine."})
+	}
+	return impacts
+}
