@@ -39,7 +39,7 @@ func (m *Machine) Read(path string) ([]byte, error) {
 
 // Write replaces a file atomically, and creates its directory.
 func (m *Machine) Write(f File) error {
-	gid, err := m.groupID(f.Group)
+	gid, err := m.GroupID(f.Group)
 	if err != nil {
 		return err
 	}
@@ -75,8 +75,8 @@ func (m *Machine) makeDir(dir string) error {
 	return os.Chmod(m.Path(dir), mode)
 }
 
-// groupID returns the ID of a group, or -1 for "".
-func (m *Machine) groupID(name string) (int, error) {
+// GroupID returns the ID of a group, or -1 for "".
+func (m *Machine) GroupID(name string) (int, error) {
 	if name == "" {
 		return -1, nil
 	}
