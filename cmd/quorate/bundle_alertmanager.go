@@ -28,7 +28,7 @@ func newBundleAlertmanagerCommand(app *kingpin.Application) subcommand {
 
 // mergeAlertmanager adds the bundle to the user's alertmanager.yml. With write, it replaces the file; otherwise it prints the result.
 func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Choice, write bool) error {
-	text, err := yamledit.ReadFile(file, stdout)
+	text, err := readForMerge(file, stdout)
 	if err != nil {
 		return err
 	}
@@ -74,6 +74,16 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 		printText(stderr, "warning: %s\n", warning)
 	}
 	return nil
+}
+
+// readForMerge reads a file whose blocks a bundle is to replace. It refuses the blocks of `quorate connect`: without them, no message
+// would be sent.
+func readForMerge(file string, stdout io.Writer) ([]byte, error) {
+	text, err := yamledit.ReadFile(file, stdout)
+	if yamledit.HasBlocksBy(text, yamledit.ByConnect) {
+		return nil, fmt.Errorf("%s has entries of `quorate connect`, which this command would remove: run `quorate connect` to update them", file)
+	}
+	return text, err
 }
 
 // replaceConfig replaces the configuration file of a service if the text differs, keeps a backup, and tells the user to reload the

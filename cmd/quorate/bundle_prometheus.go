@@ -11,7 +11,6 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
@@ -38,7 +37,7 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 // To avoid conflicts with the user's jobs, the merge can choose other job and metric names. The rules of the bundle then have to be
 // generated again with these names.
 func mergePrometheus(stdout, stderr io.Writer, f bundle.PrometheusFile, file, dir string, write bool) (err error) {
-	if f.Text, err = yamledit.ReadFile(file, stdout); err != nil {
+	if f.Text, err = readForMerge(file, stdout); err != nil {
 		return err
 	}
 	if f.Dir, err = filepath.Abs(filepath.Dir(file)); err != nil {

@@ -25,6 +25,9 @@ type PrometheusFile struct {
 	Running     Others // from QueryOthers; empty if the running Prometheus was not asked
 	ChooseAgain bool   // choose the job labels and metric names even if the bundle already has some
 
+	// Alertmanager is the HOST:PORT to which a file without an Alertmanager must send its alerts. "" adds none.
+	Alertmanager string
+
 	mountedAt string // Settings.MountedAt
 }
 
@@ -84,14 +87,15 @@ func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
 		return m, err
 	}
 	m.Settings = s
-	m.Text, err = yamledit.Merge(text, blocks...)
+	m.Text, err = yamledit.Merge(text, append(blocks, f.alertmanagerBlocks(root)...)...)
 	return m, errors.Join(err, s.Validate())
 }
 
 // RemoveFromPrometheus returns the text of a prometheus.yml without what Merge has added. original is the file before the first merge,
 // or nil.
 func RemoveFromPrometheus(text, original []byte) ([]byte, error) {
-	return yamledit.Remove(text, original, "scrape_configs", []string{"rule_files"})
+	return yamledit.Remove(text, original, "scrape_configs", []string{"rule_files"},
+		[]string{"alerting", "alert_relabel_configs"}, []string{"alerting", "alertmanagers"}, []string{"alerting"})
 }
 
 // readTheirJobs parses a prometheus.yml without the blocks that Quorate has added, and returns the user's scrape jobs. It refuses a file

@@ -74,6 +74,41 @@ func WriteFiles(dir string, want map[string][]byte, force bool) (Report, error) 
 	return report, writeBundleFile(dir, Sums, sums.Bytes())
 }
 
+// CompareFiles returns whether WriteFiles would change a file, and the files with changes of the user that it would need force for.
+func CompareFiles(dir string, want map[string][]byte) (differs bool, changed []string, err error) {
+	before, err := readSums(filepath.Join(dir, Sums))
+	if err != nil {
+		return false, nil, err
+	}
+	r, changed, err := compare(dir, want, before)
+	return len(r.New)+len(r.Updated)+len(r.Removed)+len(changed) > 0, changed, err
+}
+
+// RemoveFiles removes a bundle with its settings. Files that the user has changed or added stay, and so do their directories.
+func RemoveFiles(dir string) error {
+	before, err := readSums(filepath.Join(dir, Sums))
+	if err != nil {
+		return err
+	}
+	r, _, err := compare(dir, nil, before)
+	if err != nil {
+		return err
+	}
+
+	for _, name := range append(r.Removed, SettingsFile, Sums) {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	for _, name := range append(slices.Collect(maps.Keys(before)), Sums) {
+		for name != "." {
+			name = filepath.Dir(name)
+			_ = os.Remove(filepath.Join(dir, name)) // fails for a directory with content
+		}
+	}
+	return nil
+}
+
 // WriteExamples writes the configurations for the user to edit, and returns the names of the new ones. It does not change files that exist.
 func WriteExamples(dir string) (out []string, err error) {
 	files, err := glob.Read(packaging.Examples(), exampleConfigs)

@@ -18,6 +18,8 @@ type Choice struct {
 	Bundle string `json:"bundle,omitempty"`
 	// Core is set if the bundle has the core alerts, which have their own inhibition rules. The bundle stores that choice.
 	Core bool `json:"-"`
+	// Delivery is nil, unless the merge is for `quorate connect`.
+	Delivery *Delivery `json:"-"`
 }
 
 const choiceNotePrefix = "quorate flags: "

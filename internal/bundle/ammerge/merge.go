@@ -1,5 +1,6 @@
 // Package ammerge adds the inhibition rules of Quorate to the user's alertmanager.yml, and a route that drops our info alerts. The
-// rules come from the example configuration or from those of the core, and are limited to our alerts. The user's routes and receivers send all other alerts.
+// rules come from the example configuration or from those of the core, and are limited to our alerts. The user's routes and receivers send all other alerts,
+// unless a Delivery has addresses for ours.
 package ammerge
 
 import (
@@ -26,6 +27,9 @@ type Result struct {
 	Text     []byte
 	Notes    []string
 	Warnings []string
+
+	Templates []string // the files that Text lists, as keys of amtemplate.Files
+	IsSilent  bool     // no route sends Quorate's critical alerts to a real address
 }
 
 // A config is a parsed alertmanager.yml. readConfig leaves out the blocks that Quorate has added.
@@ -74,24 +78,39 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r := theirs.receiver(discardReceiver); r != nil {
-		return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, discardReceiver)
+	loaded := all
+	shipped := example.root
+	if choice.Core {
+		shipped = core
+		if loaded, err = alertsIn(alerts.Core()); err != nil {
+			return nil, err
+		}
 	}
-	if err := errors.Join(theirs.checkRoutedReceivers(discardReceiver), theirs.checkChosen(slices.Concat(choice.Critical, choice.Warning))); err != nil {
+
+	ours, err := choice.Delivery.entries(theirs, loaded)
+	if err != nil {
+		return nil, err
+	}
+	ours.add(&yaml.Node{Kind: yaml.MappingNode}, discardReceiver)
+	ours.routes = append(ours.routes, ourRoutes(all, choice)...)
+	for _, name := range ours.names {
+		if r := theirs.receiver(name); r != nil {
+			return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, name)
+		}
+	}
+	if err := errors.Join(theirs.checkRoutedReceivers(ours.names...), theirs.checkChosen(slices.Concat(choice.Critical, choice.Warning))); err != nil {
 		return nil, err
 	}
 
 	// Alertmanager resolves a relative path from the directory of its configuration.
-	templates := theirs.neededTemplates(cmp.Or(mountedAt, choice.Bundle, "quorate"))
-	shipped := example.root
-	if choice.Core {
-		shipped = core
+	r := &Result{Templates: theirs.neededTemplates(ours)}
+	for _, file := range r.Templates {
+		ours.templates = append(ours.templates, path.Join(cmp.Or(mountedAt, choice.Bundle, "quorate"), file))
 	}
-	blocks, err := ourBlocks(shipped, all, choice, templates)
+	blocks, err := ourBlocks(shipped, all, choice, ours)
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{}
 	if r.Text, err = yamledit.Merge(text, blocks...); err != nil {
 		return nil, err
 	}
@@ -99,8 +118,12 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if pasted > 0 {
 		r.Notes = append(r.Notes, "Commented out and replaced: "+human.Count(pasted, "inhibition rule")+" from the example of Quorate.")
 	}
-	if templates != nil {
-		r.Notes = append(r.Notes, "Alertmanager must be able to read "+strings.Join(templates, ", ")+
+	if choice.Delivery != nil {
+		return r, r.describe(theirs, example, loaded, choice)
+	}
+
+	if ours.templates != nil {
+		r.Notes = append(r.Notes, "Alertmanager must be able to read "+strings.Join(ours.templates, ", ")+
 			". Otherwise a message about Quorate's alerts can be empty, or too long for the service.")
 	}
 	if names := theirs.withDefaultMail(); names != nil {
@@ -109,47 +132,56 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	}
 	if choice.Core {
 		r.Notes = append(r.Notes, "The bundle has the core alerts, so the file gets only their inhibition rules.")
-		if all, err = alertsIn(alerts.Core()); err != nil {
-			return nil, err
-		}
 	}
-	return r, r.describe(theirs, example, all)
+	return r, r.describe(theirs, example, loaded, choice)
 }
 
-// neededTemplates returns the template files of the bundle in dir that the user's receivers use.
-func (c config) neededTemplates(dir string) (files []string) {
+// entries are what Quorate adds to the lists of the user's file, apart from the inhibition rules.
+type entries struct {
+	templates []string
+	routes    []*yaml.Node
+	receivers []*yaml.Node
+	names     []string // of the receivers
+}
+
+// add adds a receiver, and gives it a name.
+func (e *entries) add(receiver *yaml.Node, name string) {
+	receiver.Content = slices.Insert(receiver.Content, 0, yamledit.String("name"), yamledit.String(name))
+	e.receivers = append(e.receivers, receiver)
+	e.names = append(e.names, name)
+}
+
+// neededTemplates returns the template files of a bundle that the user's receivers or ours use.
+func (c config) neededTemplates(ours entries) (files []string) {
 	for _, d := range amtemplate.Defaults() {
 		if slices.ContainsFunc(yamledit.Items(c.root, "receivers"), d.IsUsedBy) {
-			files = append(files, path.Join(dir, d.Path()))
+			files = append(files, d.Path())
 		}
 	}
-	if c.callsOurTemplates() {
-		files = append(files, path.Join(dir, amtemplate.Path))
+	if c.callsOurTemplates() || templateCall.MatchString(yamledit.Canonical(yamledit.Sequence(ours.receivers...))) {
+		files = append(files, amtemplate.Path)
 	}
 	return files
 }
 
-// ourBlocks returns the blocks to add to the user's file: template files, routes, inhibition rules, and the receiver that discards alerts.
+// ourBlocks returns the blocks to add to the user's file: template files, routes, inhibition rules, and receivers.
 // shipped is the file with the inhibition rules.
-func ourBlocks(shipped *yaml.Node, all []alert, choice Choice, templates []string) (blocks []yamledit.Block, err error) {
+func ourBlocks(shipped *yaml.Node, all []alert, choice Choice, ours entries) (blocks []yamledit.Block, err error) {
 	inhibitions, inhibitionsErr := ourInhibitions(shipped, all)
 	note, noteErr := choice.note()
 	if err := errors.Join(inhibitionsErr, noteErr); err != nil {
 		return nil, err
 	}
 
-	receiver := &yaml.Node{Kind: yaml.MappingNode}
-	yamledit.Set(receiver, "name", yamledit.String(discardReceiver))
-
 	for _, part := range []struct {
 		block yamledit.Block
 		items []*yaml.Node
 	}{
 		// Our template files come first: a later definition wins, so the user's own default texts stay in effect.
-		{yamledit.Block{Path: []string{"templates"}, First: true, Pinned: true}, flowList(templates...).Content},
-		{yamledit.Block{Path: []string{"route", "routes"}, First: true, Note: note}, ourRoutes(all, choice)},
+		{yamledit.Block{Path: []string{"templates"}, First: true, Pinned: true}, flowList(ours.templates...).Content},
+		{yamledit.Block{Path: []string{"route", "routes"}, First: true, Note: note}, ours.routes},
 		{yamledit.Block{Path: []string{"inhibit_rules"}}, inhibitions},
-		{yamledit.Block{Path: []string{"receivers"}}, []*yaml.Node{receiver}},
+		{yamledit.Block{Path: []string{"receivers"}}, ours.receivers},
 	} {
 		if len(part.items) == 0 {
 			continue
@@ -157,13 +189,16 @@ func ourBlocks(shipped *yaml.Node, all []alert, choice Choice, templates []strin
 		if part.block.Items, err = yamledit.Encode(yamledit.Sequence(part.items...)); err != nil {
 			return nil, err
 		}
+		if choice.Delivery != nil {
+			part.block.By = yamledit.ByConnect
+		}
 		blocks = append(blocks, part.block)
 	}
 	return blocks, nil
 }
 
 // describe adds notes and warnings about what the user's routes and inhibition rules do with Quorate's alerts.
-func (r *Result) describe(theirs, example config, all []alert) error {
+func (r *Result) describe(theirs, example config, all []alert, choice Choice) error {
 	root, err := yamledit.Parse(r.Text)
 	if err != nil {
 		return err
@@ -174,8 +209,9 @@ func (r *Result) describe(theirs, example config, all []alert) error {
 	}
 	merged := config{root, tree}
 
-	r.describeRoutes(merged, all, "critical")
-	r.describeRoutes(merged, all, "warning")
+	r.describeRoutes(merged, all, "critical", choice)
+	r.describeRoutes(merged, all, "warning", choice)
+	r.IsSilent = !slices.ContainsFunc(merged.possibleRoutes(withSeverity(all, "critical")), merged.isReal)
 	inhibitions, err := inhibitionWarnings(theirs.root, all)
 	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, example, all), inhibitions)
 	return err

@@ -10,11 +10,12 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// discardReceiver is the only receiver that Quorate adds. It has no address, so alerts that are routed to it are not sent.
+// discardReceiver has no address, so alerts that are routed to it are not sent.
 const discardReceiver = "quorate-nobody"
 
 // IsCopy reports whether a receiver is a copy that an earlier release of Quorate has made of one of the user's receivers. Such copies have
@@ -51,6 +52,11 @@ func (c config) hasAddress(name string) bool {
 func (c config) hasPlaceholder(name string) bool {
 	r := c.receiver(name)
 	return r != nil && placeholder.MatchString(yamledit.Canonical(r))
+}
+
+// isReal reports whether a route sends to an address that is no example.
+func (c config) isReal(r *amroute.Route) bool {
+	return c.hasAddress(r.Receiver()) && !c.hasPlaceholder(r.Receiver())
 }
 
 // checkChosen refuses receivers that the file does not have.

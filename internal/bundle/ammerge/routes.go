@@ -27,17 +27,21 @@ func ourRoutes(all []alert, choice Choice) []*yaml.Node {
 
 // routesTo returns one route for each receiver, so that all of them get Quorate's alerts of a severity.
 func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.Node) {
-	// The routes list all alerts, not only those that are shipped with this severity, because the user can change an alert's severity. They
-	// also list the test alert of `quorate check`, which must take the same route.
-	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}}))
 	for i, receiver := range receivers {
-		route := newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
+		route := severityRoute(receiver, severity, all)
 		if i < len(receivers)-1 {
 			yamledit.Set(route, "continue", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: "true"})
 		}
 		routes = append(routes, route)
 	}
 	return routes
+}
+
+// severityRoute returns a route for Quorate's alerts of a severity. It lists all alerts, not only those that are shipped with this severity,
+// because the user can change an alert's severity. It also lists the test alert of `quorate check`, which must take the same route.
+func severityRoute(receiver, severity string, all []alert) *yaml.Node {
+	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}}))
+	return newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
 }
 
 func newRoute(receiver string, matchers ...string) *yaml.Node {
@@ -61,7 +65,7 @@ func (c config) possibleRoutes(all []alert) (routes []*amroute.Route) {
 
 // describeRoutes adds a note that says which receivers get the alerts of one severity in the merged file, and a warning if they may reach
 // nobody.
-func (r *Result) describeRoutes(merged config, all []alert, severity string) {
+func (r *Result) describeRoutes(merged config, all []alert, severity string, choice Choice) {
 	all = withSeverity(all, severity)
 
 	// usual are the receivers for the labels that are known in advance. others get an alert only if it has certain further labels.
@@ -76,13 +80,19 @@ func (r *Result) describeRoutes(merged config, all []alert, severity string) {
 		}
 	}
 
-	note := fmt.Sprintf("Quorate's %s alerts go to your receiver %s", severity, quoted(usual))
+	whose := "your"
+	advice := fmt.Sprintf("add a route for them, or choose a receiver with --%s-receiver", severity)
+	if choice.Delivery != nil {
+		whose = "the"
+		advice = "add a route for them, or give an address with --notify"
+	}
+
+	note := fmt.Sprintf("Quorate's %s alerts go to %s receiver %s", severity, whose, quoted(usual))
 	if others != nil {
 		note += ", or with other labels to " + quoted(distinctNames(others))
 	}
 	r.Notes = append(r.Notes, note+".")
 
-	advice := fmt.Sprintf("add a route for them, or choose a receiver with --%s-receiver", severity)
 	lost := filter(all, func(a alert) bool { return !slices.ContainsFunc(merged.route.Receivers(a), merged.hasAddress) })
 	switch {
 	case lost != nil:

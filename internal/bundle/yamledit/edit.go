@@ -3,6 +3,7 @@
 package yamledit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,11 +18,15 @@ const (
 	replacedMarker = "# replaced by quorate: "
 )
 
+// ByConnect is the Block.By of `quorate connect`.
+const ByConnect = "quorate connect"
+
 // A Block is the entries that Quorate adds to one list of the file, between a begin and an end marker.
 type Block struct {
 	Path  []string // the keys that lead to the list; missing ones are added
 	Items string   // a YAML list in block style, not indented
 	Note  string   // a comment to write below the begin marker, or ""
+	By    string   // the command that replaces the block; "" for `quorate bundle`
 
 	// First puts the block before the user's entries instead of after them. If the user has put entries above the block of an earlier
 	// run, they stay above it. In a list in flow style, the block is always first.
@@ -234,7 +239,7 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 		}
 	}
 
-	head := beginMarker + ": `quorate bundle` replaces this block. Put your own entries outside of it.\n"
+	head := markerOf(b.By) + " replaces this block. Put your own entries outside of it.\n"
 	if b.Note != "" {
 		head += "# " + strings.ReplaceAll(b.Note, "\n", "\n# ") + "\n"
 	}
@@ -244,6 +249,10 @@ func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	wanted := Get(want, b.Path...)
 	*wanted = *Sequence(slices.Insert(wanted.Content, at, items...)...)
 	return nil
+}
+
+func markerOf(command string) string {
+	return beginMarker + ": `" + cmp.Or(command, "quorate bundle") + "`"
 }
 
 // breakAfterBracket makes room for a block in a list in flow style: it moves what follows the opening bracket to a new line. It returns

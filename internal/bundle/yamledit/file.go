@@ -2,6 +2,7 @@ package yamledit
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -50,11 +51,38 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 		return "", err
 	}
 
-	backup = backupName(path, backupCount(path)+1)
-	if err := atomicfile.WriteLike(backup, old, info); err != nil {
+	if backup, err = WriteBackup(path); err != nil {
 		return "", fmt.Errorf("%s is unchanged: %w (without --write, the command prints the result)", path, err)
 	}
 	return backup, overwrite(path, text, old, backup)
+}
+
+// WriteBackup copies a file to the first free name of a backup, with its owner and mode, and returns that name.
+func WriteBackup(path string) (string, error) {
+	info, statErr := os.Stat(path)
+	text, err := os.ReadFile(path)
+	if err := cmp.Or(statErr, err); err != nil {
+		return "", err
+	}
+	backup := backupName(path, backupCount(path)+1)
+	return backup, atomicfile.WriteLike(backup, text, info)
+}
+
+// RemoveBackups removes each backup of a file for whose content isObsolete is true.
+func RemoveBackups(path string, isObsolete func(text []byte) bool) error {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	for n := backupCount(path); n > 0; n-- {
+		text, err := os.ReadFile(backupName(path, n))
+		if err == nil && isObsolete(text) {
+			err = os.Remove(backupName(path, n))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // overwrite writes text into a file in place. old is the current content, and backup is the path of a copy of it. The file is not replaced

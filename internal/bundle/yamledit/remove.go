@@ -15,6 +15,28 @@ func HasBlocks(text []byte) bool {
 	return bytes.Contains(text, []byte(beginMarker)) || bytes.Contains(text, []byte(replacedMarker))
 }
 
+// HasBlocksBy reports whether a text has a block with this Block.By.
+func HasBlocksBy(text []byte, command string) bool {
+	return bytes.Contains(text, []byte(markerOf(command)))
+}
+
+// Blocks returns the lines of all blocks from Merge. It is empty if their markers are damaged.
+func Blocks(text []byte) []byte {
+	blanked, err := replaceBlocks(text, "#\n")
+	if err != nil {
+		return nil
+	}
+
+	var blocks []byte
+	theirs := newSource(blanked).lines
+	for i, line := range newSource(text).lines {
+		if line != theirs[i] {
+			blocks = append(blocks, line...)
+		}
+	}
+	return blocks
+}
+
 // Remove undoes Merge and CommentOut. commented is the key of the list that both CommentOut and Merge have edited. others are the paths of
 // the lists that only Merge has edited. original is the file before the first merge, or nil.
 //

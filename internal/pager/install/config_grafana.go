@@ -23,33 +23,58 @@ func GrafanaProvisioning() []string {
 
 // Grafana returns the files for a Grafana on the node: the dashboards, and the pager as data source.
 func (c Config) Grafana(node string) ([]File, error) {
-	forPager := strings.NewReplacer(
-		"localhost:9090", pager.Local(pager.PrometheusPort),
-		"localhost:9093", pager.Local(pager.AlertmanagerPort),
-		"/etc/prometheus/quorate", pager.Dir,
+	setup := GrafanaSetup{
+		Prometheus:   "http://" + pager.Local(pager.PrometheusPort),
+		Alertmanager: "http://" + pager.Local(pager.AlertmanagerPort),
+		Dir:          pager.Dir,
+		UIDPrefix:    "quorate-pager-",
+	}
+	out, err := setup.Provisioning()
+	if err != nil {
+		return nil, err
+	}
+
+	pages, err := readFiles(dashboardjson.Files())
+	c.linkRunbooks(pages, node)
+	setup.Preselect(pages)
+	return append(out, inDir(pages, "/dashboards/", "")...), err // no restart: Grafana watches the dashboards
+}
+
+// A GrafanaSetup adds Quorate's dashboards and data sources to a Grafana that may have others.
+type GrafanaSetup struct {
+	Prometheus, Alertmanager string // URLs
+	Dir                      string // has the directory "dashboards"
+	UIDPrefix                string // of the data sources
+}
+
+// Provisioning returns the files of GrafanaProvisioning.
+func (g GrafanaSetup) Provisioning() (out []File, err error) {
+	adapt := strings.NewReplacer(
+		"http://localhost:9090", g.Prometheus,
+		"http://localhost:9093", g.Alertmanager,
+		"/etc/prometheus/quorate", g.Dir,
 		// Avoid conflicts with the user's data sources. Grafana replaces a data source of the same name, and does not start if two are the
 		// default.
 		"name: Prometheus", "name: Quorate Prometheus",
 		"name: Alertmanager", "name: Quorate Alertmanager",
-		"uid: quorate-", "uid: quorate-pager-",
+		"uid: quorate-", "uid: "+g.UIDPrefix,
 		"isDefault: true", "isDefault: false",
 	)
 
-	var out []File
 	for _, path := range GrafanaProvisioning() {
 		text, err := fs.ReadFile(provisioning.Files(), strings.TrimPrefix(path, grafanaDir))
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, File{path, "0644", []byte(forPager.Replace(string(text))), GrafanaUnit})
+		out = append(out, File{path, "0644", []byte(adapt.Replace(string(text))), GrafanaUnit})
 	}
+	return out, nil
+}
 
-	pages, err := readFiles(dashboardjson.Files())
-	c.linkRunbooks(pages, node)
-	// A user cannot save changes to a provisioned dashboard, so the pager's data source must be preselected.
-	source := strings.NewReplacer(`"text": "default"`, `"text": "Quorate Prometheus"`, `"value": "default"`, `"value": "quorate-pager-prometheus"`)
-	for name, text := range pages {
-		pages[name] = []byte(source.Replace(string(text)))
+// Preselect makes the dashboards use the data source of g. A user cannot save that choice in a provisioned dashboard.
+func (g GrafanaSetup) Preselect(dashboards map[string][]byte) {
+	source := strings.NewReplacer(`"text": "default"`, `"text": "Quorate Prometheus"`, `"value": "default"`, `"value": "`+g.UIDPrefix+`prometheus"`)
+	for name, text := range dashboards {
+		dashboards[name] = []byte(source.Replace(string(text)))
 	}
-	return append(out, inDir(pages, "/dashboards/", "")...), err // no restart: Grafana watches the dashboards
 }

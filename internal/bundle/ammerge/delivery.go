@@ -1,0 +1,127 @@
+package ammerge
+
+import (
+	"io/fs"
+	"regexp"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/examples"
+	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/relay"
+)
+
+const (
+	// HeartbeatReceiver is the receiver for the heartbeat of a Delivery.
+	HeartbeatReceiver = "quorate-heartbeat"
+	// HeartbeatLabel has the value HeartbeatSender in that heartbeat, because the user can have an alert of the same name.
+	HeartbeatLabel  = "sender"
+	HeartbeatSender = "quorate"
+)
+
+// A Delivery sends Quorate's alerts to addresses that are written as for the pagers. Its receivers and routes have the texts and the times
+// of examples/alertmanager.yml. The user's routes send the alerts of a severity that has no address.
+type Delivery struct {
+	Addresses     []relay.Address
+	Hostname      string // of the machine with Alertmanager
+	HasMailServer bool   // that machine accepts mail at localhost:25
+}
+
+// CheckAddresses returns an error for an address that Alertmanager cannot send to on any machine.
+func CheckAddresses(all []relay.Address) error {
+	d := &Delivery{Addresses: all, HasMailServer: true}
+	_, err := d.entries(config{}, nil)
+	return err
+}
+
+// optionalLine matches the start of a line of the example that the user turns on by removing the #. A comment has one space after it.
+var optionalLine = regexp.MustCompile(`(?m)^    #(\S|  )`)
+
+// readFirstExample returns examples/alertmanager.yml with all of its services turned on.
+func readFirstExample() (config, error) {
+	text, err := fs.ReadFile(examples.Services(), "alertmanager.yml")
+	if err != nil {
+		return config{}, err
+	}
+	return readConfig(optionalLine.ReplaceAll(text, []byte("    $1")))
+}
+
+// entries returns the receivers and the routes for the addresses. d can be nil.
+func (d *Delivery) entries(theirs config, loaded []alert) (e entries, err error) {
+	if d == nil {
+		return e, nil
+	}
+	example, err := readFirstExample()
+	if err != nil {
+		return e, err
+	}
+
+	for _, severity := range []string{"critical", "warning"} {
+		b := receiverBuilder{
+			Delivery:   d,
+			example:    example.receiver("admin"),
+			global:     yamledit.Get(theirs.root, "global"),
+			isCritical: severity == "critical",
+			receiver:   &yaml.Node{Kind: yaml.MappingNode},
+		}
+		if err := b.addAddresses(); err != nil {
+			return e, err
+		}
+		if len(b.receiver.Content) == 0 {
+			continue
+		}
+
+		name := "quorate-" + severity
+		route := severityRoute(name, severity, loaded)
+		copyTimes(route, example.route.Find(alert{"severity": severity})[0])
+		if b.isCritical {
+			yamledit.Set(route, "routes", yamledit.Sequence(testRoute(name)))
+		}
+		e.add(b.receiver, name)
+		e.routes = append(e.routes, route)
+	}
+
+	d.addHeartbeat(&e, example)
+	return e, nil
+}
+
+// testRoute sends each test alert at once, in a message of its own.
+func testRoute(receiver string) *yaml.Node {
+	route := newRoute(receiver, "alertname = "+pager.TestAlert)
+	route.Style = yaml.FlowStyle
+	yamledit.Set(route, "group_by", flowList("..."))
+	setText(route, "group_wait", "0s")
+	return route
+}
+
+func (d *Delivery) addHeartbeat(e *entries, example config) {
+	hooks := yamledit.Sequence()
+	for _, a := range d.Addresses {
+		if a.IsHeartbeat() {
+			hook := &yaml.Node{Kind: yaml.MappingNode}
+			setText(hook, "url", a.URL)
+			setBool(hook, "send_resolved", false)
+			hooks.Content = append(hooks.Content, hook)
+		}
+	}
+	if len(hooks.Content) == 0 {
+		return
+	}
+
+	receiver := &yaml.Node{Kind: yaml.MappingNode}
+	yamledit.Set(receiver, "webhook_configs", hooks)
+	e.add(receiver, HeartbeatReceiver)
+
+	route := newRoute(HeartbeatReceiver, "alertname = "+pager.HeartbeatAlert, HeartbeatLabel+" = "+HeartbeatSender)
+	copyTimes(route, example.route.Find(alert{"alertname": pager.HeartbeatAlert})[0])
+	e.routes = append(e.routes, route)
+}
+
+// copyTimes gives a route the grouping and the times of another one, so that it inherits none from the user's.
+func copyTimes(route *yaml.Node, from *amroute.Route) {
+	for _, key := range []string{"group_by", "group_wait", "group_interval", "repeat_interval"} {
+		yamledit.Set(route, key, yamledit.Clone(from.Setting(key)))
+	}
+}

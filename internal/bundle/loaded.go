@@ -1,0 +1,89 @@
+package bundle
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle/userrules"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/rulegen"
+)
+
+// Loaded describes what a prometheus.yml has before a merge. Its paths are absolute.
+type Loaded struct {
+	BundleDir   string // the bundle whose rules it loads, or ""
+	CoreFile    string // a copy of core.yaml, or ""
+	FullSetFile string // a file of the full set that belongs to no bundle, or ""
+	OwnRules    []userrules.Rule
+
+	// Beside has the scraped exporters that share metric names with an exporter that has only a token.
+	Beside []rulegen.Exporter
+}
+
+// IsCore reports whether a rule file is a copy of core.yaml, from any release.
+func IsCore(text []byte) bool { return bytes.Contains(text, []byte("name: quorate-core-")) }
+
+// Loaded reads the rule files and the jobs of f.Text.
+func (f PrometheusFile) Loaded() (l Loaded, err error) {
+	theirs, _, err := readTheirJobs(f.Text)
+	if err != nil {
+		return l, err
+	}
+	others, err := f.others(theirs)
+	if err != nil {
+		return l, err
+	}
+	for _, e := range others.Exporters {
+		if e == rulegen.PVEExporter || e == rulegen.CephModule {
+			l.Beside = append(l.Beside, e)
+		}
+	}
+
+	whole, err := yamledit.Parse(f.Text)
+	if err != nil {
+		whole = theirs // a damaged block is replaced
+	}
+	for _, pattern := range f.patterns(whole, "rule_files") {
+		for _, file := range filesOf(pattern) {
+			l.addRuleFile(file)
+		}
+	}
+	l.OwnRules, _ = userrules.ReadFiles(f.Text, f.Dir, l.BundleDir) // a merge names the files that cannot be read
+	return l, nil
+}
+
+func (l *Loaded) addRuleFile(file string) {
+	dir := filepath.Dir(filepath.Dir(file))
+	_, noSettings := os.Stat(filepath.Join(dir, SettingsFile))
+	text, _ := os.ReadFile(file) // a file that cannot be read is not Quorate's
+
+	switch {
+	case isInBundle(file, dir) && noSettings == nil:
+		l.BundleDir = dir
+	case IsCore(text):
+		l.CoreFile = file
+	case bytes.Contains(text, []byte("record: quorate:")):
+		l.FullSetFile = file
+	}
+}
+
+func isInBundle(file, dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, Sums))
+	return err == nil && filepath.Dir(file) == filepath.Join(dir, "rules")
+}
+
+// coreSubjects returns the values of the label subject in the core.
+func coreSubjects() ([]string, error) {
+	groups, err := alerts.Load(alerts.Core())
+	var subjects []string
+	for _, g := range groups {
+		for _, r := range g.Rules {
+			subjects = append(subjects, r.Labels["subject"])
+		}
+	}
+	slices.Sort(subjects)
+	return slices.Compact(subjects), err
+}
