@@ -1,0 +1,86 @@
+package stack
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+const noHeartbeat = "none"
+
+// CheckFlags returns an error if the values of --notify and --heartbeat are not addresses that Alertmanager can send to.
+func CheckFlags(notify []string, heartbeat string) error {
+	_, err := parseFlags(notify, heartbeat)
+	return err
+}
+
+func parseFlags(notify []string, heartbeat string) ([]relay.Address, error) {
+	if heartbeat == noHeartbeat {
+		heartbeat = ""
+	}
+	all, err := relay.Addresses(notify, heartbeat, textfile.ReadText)
+	if err != nil {
+		return nil, err
+	}
+	return all, ammerge.CheckAddresses(all)
+}
+
+func isForMessages(a relay.Address) bool { return !a.IsHeartbeat() }
+
+// chooseAddresses replaces the stored addresses for messages, or the stored heartbeat, if the flags have new ones.
+func (s *Stack) chooseAddresses() error {
+	given, err := parseFlags(s.settings.Notify, s.settings.Heartbeat)
+	if err != nil {
+		return err
+	}
+
+	all := s.addresses()
+	if slices.ContainsFunc(given, isForMessages) {
+		all = slices.DeleteFunc(all, isForMessages)
+	}
+	if slices.ContainsFunc(given, relay.Address.IsHeartbeat) || s.settings.Heartbeat == noHeartbeat {
+		all = slices.DeleteFunc(all, relay.Address.IsHeartbeat)
+	}
+
+	var messages, heartbeats []string
+	for _, a := range append(all, given...) {
+		s.redact(a)
+		line := strings.TrimSpace(a.For + " " + a.URL)
+		switch {
+		case slices.Contains(messages, line), slices.Contains(heartbeats, line):
+		case a.IsHeartbeat():
+			heartbeats = append(heartbeats, line)
+		default:
+			messages = append(messages, line)
+		}
+	}
+	s.want.Addresses = append(messages, heartbeats...)
+	return nil
+}
+
+// redact keeps the secrets of an address out of errors.
+func (s *Stack) redact(a relay.Address) {
+	u, err := url.Parse(a.URL)
+	if s.settings.Redact == nil || err != nil || u.Scheme == "" {
+		return
+	}
+	s.settings.Redact.Add(a.URL)
+
+	secret, hasPassword := u.User.Password()
+	if !hasPassword && a.Kind() == "discord" {
+		secret = u.User.Username()
+	}
+	s.settings.Redact.Add(secret)
+}
+
+func (s *Stack) addresses() []relay.Address {
+	return relay.ParseInstalled(strings.Join(s.want.Addresses, "\n"))
+}
+
+func (s *Stack) hasHeartbeat() bool {
+	return !s.isLast() && slices.ContainsFunc(s.addresses(), relay.Address.IsHeartbeat)
+}

@@ -1,0 +1,280 @@
+package stack
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+const (
+	alertmanagerStep = "alertmanager"
+	mailPort         = 25
+)
+
+var errNoAddress = errors.New("nobody would get a message, because Alertmanager has no address for the alerts of Quorate: " +
+	"add --notify, such as --notify ntfy://ntfy.sh/TOPIC")
+
+func (s *Stack) alertmanagerStep() engine.Step {
+	return engine.Step{Name: alertmanagerStep, Title: "Messages", Plan: s.planAlertmanager}
+}
+
+func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
+	svc := s.alertmanager
+	if svc.owner == elsewhere {
+		return s.planAlertmanagerElsewhere()
+	}
+	old, err := s.readConfig(svc)
+	if err != nil {
+		return nil, err
+	}
+	merged, err := s.mergeAlertmanager(old)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", svc.config, err)
+	}
+	if merged.IsSilent && !s.settings.Remove {
+		return nil, errNoAddress
+	}
+
+	files := templateFiles(shareDir, merged.Templates, svc.unit)
+	writes, err := s.planWrites(alertmanagerStep, files)
+	if err != nil {
+		return nil, err
+	}
+	undo, err := s.planUndo(alertmanagerStep, pathsOf(files), svc.unit)
+	if err != nil {
+		return nil, err
+	}
+
+	edit, err := s.planEdit(ctx, svc, old, merged.Text, s.describeAlertmanagerEdit(), append(merged.Notes, merged.Warnings...))
+	if err != nil {
+		return nil, err
+	}
+	hide, err := s.planHiding(old)
+	if err != nil {
+		return nil, err
+	}
+	show, err := s.planShowing(merged.Text)
+	if err != nil {
+		return nil, err
+	}
+
+	changes := slices.Concat(writes, hide, s.planEndOfHeartbeat(old), edit, show, undo)
+	load, err := s.planLoad(ctx, svc, merged.Text, hasWrites(slices.Concat(writes, edit, undo)), false)
+	if err != nil {
+		return nil, err
+	}
+	advice, err := s.alertmanagerAdvice(merged)
+	return slices.Concat(changes, load, advice), err
+}
+
+func (s *Stack) describeAlertmanagerEdit() string {
+	if s.isLast() {
+		return "remove the entries of `quorate connect`"
+	}
+	var kinds []string
+	for _, a := range s.addresses() {
+		kind := a.Kind()
+		if a.IsHeartbeat() {
+			kind = "a heartbeat"
+		}
+		if !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	if kinds == nil {
+		return "add the inhibition rules of Quorate"
+	}
+	return "add the inhibition rules of Quorate, and receivers for " + strings.Join(kinds, ", ")
+}
+
+// alertmanagerAdvice returns the notes that each run repeats.
+func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Change, err error) {
+	if s.settings.Remove {
+		return nil, nil
+	}
+	svc := s.alertmanager
+	if svc.owner == ours {
+		for _, warning := range merged.Warnings {
+			notes = append(notes, machine.Note(svc.config, warning))
+		}
+	}
+
+	_, others, err := s.countAlertmanagers()
+	if others > 0 {
+		notes = append(notes, machine.Note(svc.config, "Prometheus also sends alerts to another machine: give its Alertmanager the same entries"))
+	}
+	return notes, err
+}
+
+// noteBundleBlocks remembers whether our blocks will replace those of a bundle.
+func (s *Stack) noteBundleBlocks() error {
+	if s.alertmanager.owner == elsewhere || s.stored.AlertmanagerConfig != "" {
+		return nil
+	}
+	text, err := s.readConfig(s.alertmanager)
+	s.want.HadBundleBlocks = yamledit.HasBlocks(text) && !yamledit.HasBlocksBy(text, yamledit.ByConnect)
+	return err
+}
+
+func (s *Stack) mergeAlertmanager(old []byte) (*ammerge.Result, error) {
+	if s.isLast() {
+		text, err := s.restoreAlertmanager(old)
+		return &ammerge.Result{Text: text}, err
+	}
+
+	choice, err := s.choice()
+	if err != nil {
+		return nil, err
+	}
+	return ammerge.Merge(old, choice, s.m.Path(shareDir))
+}
+
+// choice returns the choice of a merge for the wanted setup.
+func (s *Stack) choice() (ammerge.Choice, error) {
+	hostname, hostErr := s.hostname()
+	hasMailServer, mailErr := s.isListening(mailPort)
+	choice := ammerge.Choice{Core: true, Delivery: &ammerge.Delivery{
+		Addresses: s.addresses(),
+		Hostname:  hostname,
+		// A mail server that is stopped for a moment must not prevent a later run.
+		HasMailServer: hasMailServer || s.alertmanager.owner == elsewhere || slices.Equal(s.want.Addresses, s.stored.Addresses),
+	}}
+	if s.want.BundleDir == "" {
+		return choice, errors.Join(hostErr, mailErr)
+	}
+
+	settings, err := s.bundleSettings()
+	choice.Core = settings.Rules == bundle.CoreRules
+	return choice, errors.Join(hostErr, mailErr, err)
+}
+
+// restoreAlertmanager returns the file without our blocks, or with those of the user's bundle that they have replaced.
+func (s *Stack) restoreAlertmanager(text []byte) ([]byte, error) {
+	file := s.m.Path(s.alertmanager.config)
+	if !yamledit.HasBlocksBy(text, yamledit.ByConnect) {
+		return text, nil
+	}
+	if !s.want.HadBundleBlocks {
+		return ammerge.Remove(text, yamledit.ReadOriginal(file))
+	}
+
+	var choice ammerge.Choice
+	if err := choice.CompleteFrom(text); err != nil {
+		return nil, err
+	}
+	settings, err := bundle.ReadSettings(cmp.Or(choice.Bundle, path.Join(path.Dir(file), "quorate")))
+	if err != nil {
+		return nil, err
+	}
+	choice.Core = settings.Rules == bundle.CoreRules
+	merged, err := ammerge.Merge(text, choice, settings.MountedAt)
+	if err != nil {
+		return nil, err
+	}
+	return merged.Text, nil
+}
+
+// templateFiles returns the files for the templates that a merge has listed.
+func templateFiles(dir string, names []string, marks ...string) (files []machine.File) {
+	all := amtemplate.Files()
+	for _, name := range names {
+		files = append(files, machine.File{Path: path.Join(dir, name), Data: all[name], Mode: 0o644, Marks: marks})
+	}
+	return files
+}
+
+// planHiding keeps other users from reading the configuration, before it gets the secrets of addresses.
+func (s *Stack) planHiding(text []byte) ([]engine.Change, error) {
+	svc := s.alertmanager
+	file := s.m.Path(svc.config)
+	info, err := os.Stat(file)
+	switch {
+	case s.isLast() || len(s.want.Addresses) == 0:
+		return nil, nil
+	case errors.Is(err, fs.ErrNotExist): // an earlier step writes it
+	case err != nil:
+		return nil, err
+	case info.Mode()&0o004 == 0:
+		return nil, nil
+	}
+
+	what := fmt.Sprintf("let only root and the group %s read %s, because an address can be a secret", svc.group, svc.config)
+	return []engine.Change{machine.Change(svc.config+"/mode", what, func(context.Context) error {
+		info, statErr := os.Stat(file)
+		group, groupErr := s.m.GroupID(svc.group)
+		if err := errors.Join(statErr, groupErr); err != nil {
+			return err
+		}
+		before := readableFile{Mode: info.Mode().Perm(), Group: int(info.Sys().(*syscall.Stat_t).Gid)}
+		if theirs, err := s.restoreAlertmanager(text); err == nil { // otherwise the file stays hidden
+			before.Sum = checksum(theirs)
+		}
+
+		if err := s.updateJournal(func(j *journal) { j.Readable = cmp.Or(j.Readable, &before) }); err != nil {
+			return err
+		}
+		if err := os.Chown(file, -1, group); err != nil {
+			return err
+		}
+		return os.Chmod(file, before.Mode&0o700|0o040)
+	})}, nil
+}
+
+// planShowing undoes planHiding, unless the user has edited the file since then, and may have added secrets.
+func (s *Stack) planShowing(text []byte) ([]engine.Change, error) {
+	j, err := readJournal(s.m)
+	before := j.Readable
+	if err != nil || !s.isLast() || before == nil || before.Sum != checksum(text) {
+		return nil, err
+	}
+
+	file := s.m.Path(s.alertmanager.config)
+	return []engine.Change{machine.Change(s.alertmanager.config+"/mode", "restore the mode of "+s.alertmanager.config, func(context.Context) error {
+		if err := errors.Join(os.Chmod(file, before.Mode), os.Chown(file, -1, before.Group)); err != nil {
+			return err
+		}
+		return s.updateJournal(func(j *journal) { j.Readable = nil })
+	})}, nil
+}
+
+// heartbeatLife is how long Alertmanager keeps an alert after Prometheus has stopped sending it, with a margin.
+const heartbeatLife = 5 * time.Minute
+
+// planEndOfHeartbeat silences the heartbeat before its route goes. The user's own routes would send it as an alert.
+func (s *Stack) planEndOfHeartbeat(old []byte) []engine.Change {
+	if s.hasHeartbeat() || s.alertmanager.url == "" || !bytes.Contains(yamledit.Blocks(old), []byte(ammerge.HeartbeatReceiver)) {
+		return nil
+	}
+	return []engine.Change{machine.Change("heartbeat", "silence the last heartbeat", func(ctx context.Context) error {
+		now := s.m.Clock.Now()
+		_, err := client.Direct("", s.alertmanager.url).AddSilence(ctx, client.NewSilence{
+			Selector: client.Selector{Alert: pager.HeartbeatAlert, Labels: map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender}},
+			Begins:   now,
+			Ends:     now.Add(heartbeatLife),
+			By:       yamledit.ByConnect,
+			Comment:  "The heartbeat was removed.",
+		})
+		if err != nil {
+			s.m.Log.Debug("the heartbeat is not silenced, so it can cause one message", "err", err)
+		}
+		return nil
+	})}
+}

@@ -1,0 +1,145 @@
+package stack
+
+import (
+	"fmt"
+	"io/fs"
+	"net"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The files to copy to a Prometheus or an Alertmanager whose configuration is elsewhere.
+const (
+	forPrometheus   = stateDir + "/for-prometheus"
+	forAlertmanager = stateDir + "/for-alertmanager"
+	entriesFile     = "entries.yml"
+)
+
+func (s *Stack) planPrometheusElsewhere() ([]engine.Change, error) {
+	files, _, err := s.filesForPrometheus()
+	if err != nil {
+		return nil, err
+	}
+	changes, err := s.planElsewhere(prometheusStep, s.prometheus, files)
+	if s.settings.Remove {
+		return changes, err
+	}
+	return append(changes, s.heartbeatAdvice(nil)...), err
+}
+
+func (s *Stack) planAlertmanagerElsewhere() ([]engine.Change, error) {
+	files, _, err := s.filesForAlertmanager()
+	if err != nil {
+		return nil, err
+	}
+	return s.planElsewhere(alertmanagerStep, s.alertmanager, files)
+}
+
+func (s *Stack) planElsewhere(step string, svc service, files []machine.File) ([]engine.Change, error) {
+	writes, err := s.planWrites(step, files)
+	if err != nil {
+		return nil, err
+	}
+	undo, err := s.planUndo(step, pathsOf(files))
+
+	note := "the configuration of " + svc.title + " is not on this machine, or is in a container: the last lines say what to add"
+	if s.settings.Remove {
+		note = "remove the entries for " + s.settings.Cluster + " from your " + svc.title + " yourself"
+	}
+	return slices.Concat(writes, undo, []engine.Change{machine.Note(svc.title, note)}), err
+}
+
+// filesForPrometheus returns the files that the user must copy, and the entries for prometheus.yml.
+func (s *Stack) filesForPrometheus() (files []machine.File, entries string, err error) {
+	if s.isLast() {
+		return nil, "", nil
+	}
+	add := func(name string, text []byte) string {
+		files = append(files, machine.File{Path: path.Join(forPrometheus, name), Data: text, Mode: 0o644}) // only root can enter stateDir
+		return path.Join(forPrometheus, name)
+	}
+
+	core, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	if err != nil {
+		return nil, "", err
+	}
+	ruleFiles := []string{add(alerts.CoreFile, core)}
+	if s.hasHeartbeat() {
+		rule, err := heartbeatRule()
+		if err != nil {
+			return nil, "", err
+		}
+		ruleFiles = append(ruleFiles, add(heartbeatFile, rule))
+	}
+
+	var exporters []bundle.TokenExporter
+	for _, c := range s.want.Clusters {
+		ca, password := s.loginFiles(c)
+		target := net.JoinHostPort(c.pageHost(), strconv.Itoa(c.Port))
+		exporters = append(exporters, c.exporter([]string{target}, add(path.Base(ca.Path), ca.Data), add(path.Base(password.Path), password.Data)))
+	}
+	merged, err := bundle.PrometheusFile{Text: []byte("rule_files:\n"), Dir: forPrometheus}.MergeCore(exporters, ruleFiles)
+	return files, withoutComments(string(merged.Text)), err
+}
+
+// filesForAlertmanager returns the files that the user must copy, and the entries for alertmanager.yml, which can have secrets.
+func (s *Stack) filesForAlertmanager() (files []machine.File, entries string, err error) {
+	if s.isLast() {
+		return nil, "", nil
+	}
+	choice, err := s.choice()
+	if err != nil {
+		return nil, "", err
+	}
+	const theirRoute, theirReceiver = "  receiver: yours\n", "  - name: yours\n"
+	merged, err := ammerge.Merge([]byte("route:\n"+theirRoute+"receivers:\n"+theirReceiver), choice, ".")
+	if err != nil {
+		return nil, "", err
+	}
+
+	entries = withoutComments(strings.NewReplacer(theirRoute, "", theirReceiver, "").Replace(string(merged.Text)))
+	files = templateFiles(forAlertmanager, merged.Templates)
+	return append(files, machine.File{Path: path.Join(forAlertmanager, entriesFile), Data: []byte(entries), Mode: 0o600}), entries, nil
+}
+
+func withoutComments(text string) (rest string) {
+	for line := range strings.Lines(text) {
+		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
+			rest += line
+		}
+	}
+	return rest
+}
+
+// instructions says what the user must add to the services that are elsewhere.
+func (s *Stack) instructions() (text string, err error) {
+	if s.prometheus.owner == elsewhere {
+		_, entries, err := s.filesForPrometheus()
+		if err != nil {
+			return "", err
+		}
+		text += fmt.Sprintf("Copy the files in %s beside your prometheus.yml. Add these entries to its lists, and reload Prometheus:\n\n%s\n"+
+			"If it scrapes prometheus-pve-exporter or Ceph, follow docs/guides/other-exporters.md instead.\n\n", forPrometheus, entries)
+	}
+
+	if s.alertmanager.owner == elsewhere {
+		files, entries, err := s.filesForAlertmanager()
+		if err != nil {
+			return "", err
+		}
+		if len(files) > 1 {
+			text += fmt.Sprintf("Copy the directory %s/templates beside your alertmanager.yml.\n", forAlertmanager)
+		}
+		text += fmt.Sprintf("Add these entries to the lists of your alertmanager.yml, the routes before yours, and reload Alertmanager.\n"+
+			"%s/%s has them with their secrets.\n\n%s\n", forAlertmanager, entriesFile, withoutSecrets(entries))
+	}
+	return text, nil
+}

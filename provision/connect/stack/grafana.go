@@ -1,0 +1,111 @@
+package stack
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/text/glob"
+	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+const (
+	grafanaStep = "grafana"
+	grafanaUnit = "grafana-server"
+)
+
+func (s *Stack) grafanaStep() engine.Step {
+	return engine.Step{Name: grafanaStep, Title: "Dashboards", Plan: s.planGrafana}
+}
+
+func (s *Stack) planGrafana(ctx context.Context) ([]engine.Change, error) {
+	files, notes, err := s.grafanaFiles()
+	if err != nil {
+		return nil, err
+	}
+	writes, err := s.planWrites(grafanaStep, files)
+	if err != nil {
+		return nil, err
+	}
+	undo, err := s.planUndo(grafanaStep, pathsOf(files), grafanaUnit)
+	if err != nil {
+		return nil, err
+	}
+
+	// Grafana watches the dashboards, but reads the other files only at its start.
+	isProvisioning := func(c engine.Change) bool { return !strings.HasPrefix(c.Path, shareDir) }
+	if slices.ContainsFunc(engine.Of(writes, engine.Create), isProvisioning) {
+		notes = append(notes, machine.Note(grafanaUnit, "these dashboards replace those of Quorate that you have imported; first save an edited one as a copy"))
+	}
+	if hasWrites(undo) {
+		notes = append(notes, machine.Note(grafanaUnit, "Grafana keeps the data sources Quorate Prometheus and Quorate Alertmanager"))
+	}
+	if !slices.ContainsFunc(writes, isProvisioning) && !hasWrites(undo) && !s.m.IsMarked(grafanaUnit) {
+		return slices.Concat(writes, undo, notes), nil
+	}
+
+	restart, err := s.planLoad(ctx, service{owner: theirs, unit: grafanaUnit}, nil, true, true)
+	return slices.Concat(writes, undo, restart, notes), err
+}
+
+// grafanaFiles returns the dashboards, and the files that make Grafana load them.
+func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err error) {
+	if s.isLast() || !s.m.Exists(install.GrafanaConfig) {
+		return nil, nil, nil
+	}
+	for _, file := range install.GrafanaProvisioning() {
+		if s.m.Exists(file) {
+			return nil, []engine.Change{machine.Note(file, "Grafana is not changed, because "+file+" sets it up for Quorate already")}, nil
+		}
+	}
+	if s.prometheus.url == "" || s.prometheus.url != client.WithoutLogin(s.prometheus.url) {
+		return nil, []engine.Change{machine.Note(grafanaUnit, "Grafana is not changed, because Prometheus needs a login: import dashboards/json")}, nil
+	}
+
+	dashboards, err := s.dashboards()
+	if err != nil {
+		return nil, nil, err
+	}
+	setup := install.GrafanaSetup{
+		Prometheus:   s.prometheus.url,
+		Alertmanager: cmp.Or(s.alertmanager.url, unmanaged(s.alertmanager.program).url),
+		Dir:          s.m.Path(shareDir),
+		UIDPrefix:    "quorate-connect-",
+	}
+	setup.Preselect(dashboards)
+	for _, name := range slices.Sorted(maps.Keys(dashboards)) {
+		files = append(files, machine.File{Path: path.Join(shareDir, "dashboards", name), Data: dashboards[name], Mode: 0o644})
+	}
+
+	provisioning, err := setup.Provisioning()
+	for _, f := range provisioning {
+		file := path.Join(path.Dir(f.Path), "quorate-connect.yaml")
+		files = append(files, machine.File{Path: file, Data: f.Data, Mode: 0o644, Marks: []string{grafanaUnit}})
+	}
+	return files, nil, err
+}
+
+// dashboards returns the dashboards for the metric names that Prometheus stores.
+func (s *Stack) dashboards() (map[string][]byte, error) {
+	if s.want.BundleDir == "" {
+		return glob.Read(dashboardjson.Files(), "*.json")
+	}
+	config, err := s.readConfig(s.prometheus)
+	if err != nil {
+		return nil, err
+	}
+	merged, err := s.mergeBundle(config)
+	if err != nil {
+		return nil, err
+	}
+	content, err := bundle.Render(merged.Settings)
+	return content.Dashboards, err
+}
