@@ -52,7 +52,7 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 		PlaceHolder("NAME").StringVar(&f.Name)
 	c.Flag("page-address", "Link to the status page with this host name or IP address (default: the address from which this machine reaches the cluster). Later runs keep it.").
 		PlaceHolder("HOST").StringVar(&f.PageAddress)
-	c.Flag("prometheus", "Your Prometheus runs elsewhere, at this URL: change only the exporter, and show what to add there. Later runs keep it; none removes it.").
+	c.Flag("prometheus", "Your Prometheus runs elsewhere, at this URL: change only the exporter, and show what to add there. Later runs keep it.").
 		PlaceHolder("URL").StringVar(&f.Prometheus)
 	c.Flag("ask-token", "Use no SSH, and ask for an API token that you have created.").BoolVar(&f.askToken)
 	c.Flag("token-file", "Use no SSH, and read the API token USER@REALM!NAME=SECRET from this file.").PlaceHolder("FILE").StringVar(&f.tokenFile)
@@ -87,8 +87,10 @@ func (f *connectFlags) check() error {
 	case f.Prometheus == "":
 		return nil
 	}
-	_, err := nodes.ParsePrometheusFlag(f.Prometheus)
-	return err
+	if url, _ := nodes.ParsePrometheusFlag(f.Prometheus); url == "" {
+		return errors.New("--prometheus needs a URL without a login, such as http://prometheus.example.org:9090")
+	}
+	return nil
 }
 
 func (f *connectFlags) run(stdout, stderr io.Writer, log *promslog.Config) (int, error) {

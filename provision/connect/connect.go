@@ -109,7 +109,7 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		Heartbeat:    r.Heartbeat,
 		IsGuest:      r.seemsToBeGuest(ctx, t.cluster),
 		ReplaceRules: r.ReplaceRules,
-		Prometheus:   t.wantRecord.Prometheus,
+		Prometheus:   r.Prometheus,
 		Redact:       r.Redact,
 	})
 	if err != nil {
@@ -244,9 +244,6 @@ func (r *Run) newRecord(ctx context.Context, t *target) (record, error) {
 		rec.TokenName = cmp.Or(rec.TokenName, "quorate-"+r.hostName()+"-"+strings.ToLower(rand.Text()[:6]))
 	}
 	rec.PageAddress = cmp.Or(r.PageAddress, rec.PageAddress)
-	if rec.Prometheus = cmp.Or(r.Prometheus, rec.Prometheus); rec.Prometheus == "none" {
-		rec.Prometheus = ""
-	}
 
 	if rec.Port = t.port(r.FirstPort); rec.Port == 0 {
 		rec.Port = r.freePort(t.others)

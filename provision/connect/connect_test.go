@@ -65,7 +65,8 @@ func TestSecretsAreOnlyInTheirFiles(t *testing.T) {
 			t.Errorf("the secret of %q is in the output or in a command", place)
 		}
 		for path, text := range w.files("/") {
-			if path != place && strings.Contains(text, secret) {
+			isForPrometheus := secret == password && strings.HasPrefix(path, machine.StateDir+"/stack/")
+			if path != place && !isForPrometheus && strings.Contains(text, secret) {
 				t.Errorf("the secret of %q is in %s", place, path)
 			}
 		}
@@ -100,7 +101,7 @@ func TestAMistakeIsOneErrorBeforeAnyChange(t *testing.T) {
 		"other certificate": {func(r *Run) { r.ReadToken, r.Fingerprint = neverSent, w.clusters[0].Node(2).Fingerprint() },
 			operation.ExitUnreachable, "the token was not sent"},
 		"address of the page": {func(r *Run) { r.PageAddress = "https://watch:9921" }, operation.ExitUsage, "--page-address"},
-		"address of messages": {func(r *Run) { r.Notify = []string{"ntfy.sh"} }, operation.ExitUsage, "--notify"},
+		"address of messages": {func(r *Run) { r.Notify = []string{"ntfy.sh"} }, operation.ExitUsage, "ntfy://HOST/TOPIC"},
 		"name":                {func(r *Run) { r.Name = "../x" }, operation.ExitUsage, "--name"},
 		"no":                  {func(r *Run) { r.Confirm = func(string) (bool, error) { return false, nil } }, operation.ExitError, "not confirmed"},
 	} {

@@ -60,7 +60,6 @@ type record struct {
 	// TokenName is the name of the token that the command has created, or is about to create.
 	TokenName   string `json:"tokenName,omitempty"`
 	PageAddress string `json:"pageAddress,omitempty"`
-	Prometheus  string `json:"prometheus,omitempty"`
 
 	Before before `json:"before"`
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -107,8 +108,8 @@ func TestARunAfterAKillConverges(t *testing.T) {
 				return func() {
 					w.connect(w.host(1))
 					w.wantWorking("pve", 3)
-					if marks := w.files(machine.StateDir); len(marks) != 1 || strings.Count(w.tokens(), "tokenid") != 1 {
-						w.t.Errorf("left are %d files with state, and the tokens %s", len(marks), w.tokens())
+					if marks, _ := filepath.Glob(w.Path(machine.StateDir + "/pending-*")); marks != nil || strings.Count(w.tokens(), "tokenid") != 1 {
+						w.t.Errorf("left are the marks %v, and the tokens %s", marks, w.tokens())
 					}
 				}
 			})

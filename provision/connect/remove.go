@@ -30,13 +30,7 @@ func (r *Run) remove(ctx context.Context) error {
 		return err
 	}
 
-	monitoring, err := stack.Open(ctx, r.Machine, stack.Settings{
-		Cluster:    i.record.Cluster,
-		Port:       i.record.Port,
-		Prometheus: i.record.Prometheus,
-		IsLast:     len(ours) == 1,
-		Redact:     r.Redact,
-	})
+	monitoring, err := stack.Open(ctx, r.Machine, stack.Settings{Cluster: i.record.Cluster, Port: i.record.Port, Remove: true, Redact: r.Redact})
 	if err != nil {
 		return err
 	}

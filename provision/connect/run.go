@@ -23,7 +23,7 @@ type Request struct {
 	Node        string // a host name, an address or an alias of SSH; with a token also HOST:PORT
 	Name        string // of the instance, and the value of the label cluster
 	PageAddress string // the host in the link to the status page
-	Prometheus  string // the URL of a Prometheus that runs elsewhere; "none" removes it
+	Prometheus  string // the URL of a Prometheus that runs elsewhere
 	Fingerprint string // of the certificate of Node, confirmed by the user
 
 	Notify       []string

@@ -16,6 +16,7 @@ import (
 // setupEntries are those of the commands that install and check the exporter.
 func setupEntries() []Entry {
 	return []Entry{
+		{Command: "connect", Lab: "TestLabConnectOnANewDebian"},
 		{Command: "serve", Run: checkServe, Indirect: true},
 		{Command: "check", Run: checkCheck},
 		{Command: "bundle write", Run: checkBundle},
