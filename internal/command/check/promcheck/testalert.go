@@ -46,6 +46,7 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryC
 			continue
 		}
 		labels := maps.Clone(sample)
+		addStatusPage(ctx, p, labels)
 		labels["alertname"] = pager.TestAlert
 		labels["test"] = strconv.FormatInt(time.Now().Unix(), 10) // unique, so that Alertmanager does not take it for a repetition
 
@@ -62,8 +63,8 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryC
 // sendTestAlert sends one test alert, and waits until Alertmanager's counters show that each of its integrations has sent a message, or
 // that one has failed.
 //
-// The test has two weaknesses. The alert goes directly to Alertmanager, so the alert_relabel_configs of Prometheus are not applied.
-// And the counters name no alert, so another message at the same time can count for the test alert.
+// The test has two weaknesses. The alert goes directly to Alertmanager, so it gets only its link from the alert_relabel_configs of
+// Prometheus. And the counters name no alert, so another message at the same time can count for the test alert.
 func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, d deliveryCheck) check.Item {
 	receivers := list(c.route.Receivers(labels))
 	kinds, due := c.integrationsOf(labels)
