@@ -37,7 +37,7 @@ func CheckAddresses(all []relay.Address) error {
 }
 
 // optionalLine matches the start of a line of the example that the user turns on by removing the #. A comment has one space after it.
-var optionalLine = regexp.MustCompile(`(?m)^    #(\S|  )`)
+var optionalLine = regexp.MustCompile(`(?m)^    #(\S|  |$)`)
 
 // readFirstExample returns examples/alertmanager.yml with all of its services turned on.
 func readFirstExample() (config, error) {

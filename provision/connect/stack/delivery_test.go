@@ -1,0 +1,137 @@
+package stack_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"text/template"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/internal/test/mailserver"
+	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/provision/connect/stack"
+)
+
+// An inbox has the messages that the services have got, each as one text.
+type inbox struct {
+	mu       sync.Mutex
+	messages []string
+}
+
+func (i *inbox) add(message string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.messages = append(i.messages, message)
+}
+
+// ServeHTTP is ntfy, which fills the templates in the URL with the JSON of the request, and the service for the heartbeat.
+func (i *inbox) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+	var body struct{ Embeds []map[string]json.RawMessage }
+	_ = json.NewDecoder(r.Body).Decode(&body) // a message without a text fails the test
+
+	query := r.URL.Query()
+	text := bytes.NewBufferString(r.URL.Path + " " + query.Get("priority") + " ")
+	fill := template.Must(template.New("").Parse(strings.ReplaceAll(query.Get("t")+query.Get("m"), "{{.", `{{printf "%s" .`)))
+	_ = fill.Execute(text, map[string][]map[string]json.RawMessage{"embeds": body.Embeds})
+	i.add(text.String())
+}
+
+// await waits for a message with all of the parts.
+func (i *inbox) await(t *testing.T, parts ...string) {
+	t.Helper()
+	testkit.Poll{Every: 200 * time.Millisecond, Limit: 3 * time.Minute}.Eventually(t, func() error {
+		i.mu.Lock()
+		defer i.mu.Unlock()
+		for _, message := range i.messages {
+			isComplete := true
+			for _, part := range parts {
+				isComplete = isComplete && strings.Contains(message, part)
+			}
+			if isComplete {
+				return nil
+			}
+		}
+		return fmt.Errorf("no message has %q: %q", parts, i.messages)
+	})
+}
+
+// startExporter serves the least metrics of a cluster, with TLS and a login. It returns its port and its CA.
+func startExporter(t *testing.T, password string, quorum *atomic.Int32) (port int, ca string) {
+	node := secure.Node{Name: "localhost"}
+	secrets := must(secure.NewSecrets("pve", []secure.Node{node}, time.Now()))
+	pair := must(secrets.KeyPair(node, time.Now())).Data
+
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, given, _ := r.BasicAuth(); user != secure.User || given != password {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		fmt.Fprintf(w, `quorate_build_info{version="1"} 1
+quorate_core_metrics_version 3
+quorate_source_up{source="pve"} 1
+quorate_remote_up{url="https://pve1:8006"} 1
+pve_node_info{id="node/pve1",name="pve1"} 1
+pve_cluster_info{id="cluster/pve",nodes="1"} 1
+pve_cluster_quorum %d
+`, quorum.Load())
+	}))
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{must(tls.X509KeyPair(pair, pair))}}
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	return portOf(server), secrets.CA
+}
+
+func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
+	testkit.Slow(t)
+	d := newDebian(t).withTools()
+	d.hasDaemons = true
+
+	var got inbox
+	services := httptest.NewServer(&got)
+	defer services.Close()
+	mail := mailserver.Server{Receive: func(m mailserver.Mail) error {
+		subject, body, err := m.Text()
+		got.add("mail " + subject + body)
+		return err
+	}}.Start(t)
+
+	var quorum atomic.Int32
+	quorum.Store(1)
+	port, ca := startExporter(t, "password-of-pve", &quorum)
+	run := d.cluster("pve", port, "ntfy://"+services.Listener.Addr().String()+"/topic?scheme=http",
+		d.notifyFile("smtp://"+mail+"/?from=a@example.com&to=b@example.com"))
+	run.CA = []byte(ca)
+	run.Heartbeat = services.URL + "/beat"
+	d.connect(run)
+
+	var out bytes.Buffer
+	err := must(stack.Open(t.Context(), d.Machine, run)).Finish(t.Context(), &out, true)
+	t.Log(out.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantText(t, out.String(), "Prometheus: 1 target up", "Test message: routed to quorate-critical")
+	link := "Status page: " + run.PageURL
+	got.await(t, "/topic urgent", "Test alert of Quorate", link)
+	got.await(t, "mail CRITICAL", "Test alert of Quorate", link)
+
+	quorum.Store(0)
+	got.await(t, "/beat")
+	got.await(t, "/topic urgent", "No node that answers has quorum", link)
+
+	run.Heartbeat = "none"
+	d.connect(run)
+	alerts := must(client.Direct("", "http://"+d.address(alertmanager)).Alerts(t.Context(), `alertname="Heartbeat"`))
+	if len(alerts) != 1 || !alerts[0].IsSuppressed() {
+		t.Errorf("the last heartbeat has no route of ours any more, and is not silenced: %v", alerts)
+	}
+}
