@@ -83,7 +83,7 @@ func (d *Delivery) entries(theirs config, loaded []alert) (e entries, err error)
 		e.routes = append(e.routes, route)
 	}
 
-	d.addHeartbeat(&e, example)
+	d.addHeartbeat(&e, theirs, example)
 	return e, nil
 }
 
@@ -96,13 +96,14 @@ func testRoute(receiver string) *yaml.Node {
 	return route
 }
 
-func (d *Delivery) addHeartbeat(e *entries, example config) {
+func (d *Delivery) addHeartbeat(e *entries, theirs, example config) {
 	hooks := yamledit.Sequence()
 	for _, a := range d.Addresses {
 		if a.IsHeartbeat() {
 			hook := &yaml.Node{Kind: yaml.MappingNode}
 			setText(hook, "url", a.URL)
 			setBool(hook, "send_resolved", false)
+			dropTheirLogin(hook, yamledit.Get(theirs.root, "global"))
 			hooks.Content = append(hooks.Content, hook)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/mail"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -77,8 +78,26 @@ func (b receiverBuilder) addEndpoint(e relay.Endpoint) error {
 // addEntry adds a copy of the example's entry to a list such as email_configs, and returns it.
 func (b receiverBuilder) addEntry(list string) *yaml.Node {
 	entry := yamledit.Clone(yamledit.Items(b.example, list)[0])
+	if list != "email_configs" {
+		dropTheirLogin(entry, b.global)
+	}
 	yamledit.Set(b.receiver, list, yamledit.Sequence(append(yamledit.Items(b.receiver, list), entry)...))
 	return entry
+}
+
+// dropTheirLogin gives an entry the user's default http_config without its logins, which Alertmanager would send to our address.
+func dropTheirLogin(entry, global *yaml.Node) {
+	theirs := yamledit.Get(global, "http_config")
+	if theirs == nil {
+		return
+	}
+	logins := []string{"authorization", "basic_auth", "bearer_token", "bearer_token_file", "http_headers", "oauth2"}
+	own := mapping(entry, "http_config")
+	for pair := range slices.Chunk(yamledit.Clone(theirs).Content, 2) {
+		if !slices.Contains(logins, pair[0].Value) {
+			own.Content = append(own.Content, pair...)
+		}
+	}
 }
 
 // addMailbox sends through the user's default mail server, or else through that of the machine.

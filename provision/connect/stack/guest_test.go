@@ -67,7 +67,6 @@ func TestAGuestChangesNoRouteAndShowsItsEdits(t *testing.T) {
 	run := d.cluster("pve", 9921, topic)
 	run.Heartbeat = "https://hc.example/beat"
 	plan := d.connect(run)
-	t.Log(plan)
 
 	wantText(t, plan, "+  - job_name: quorate@pve", "+  - name: quorate-critical", "your rule InstanceDown", "it is not added")
 	wantNoText(t, plan, "THEIR-SECRET", "restart prometheus", "install Debian")
@@ -80,11 +79,12 @@ func TestAGuestChangesNoRouteAndShowsItsEdits(t *testing.T) {
 	d.wantReceivers("quorate-critical", nodeDown...)
 	d.wantReceivers("quorate-heartbeat", ourHeart...)
 
-	t.Log(d.remove("pve", 9921))
+	d.remove("pve", 9921)
 	d.wantFiles(before)
 }
 
 func TestARemovalRestoresFilesAsPeopleSaveThem(t *testing.T) {
+	testkit.Slow(t)
 	for name, config := range map[string]string{
 		"Debian's":          theirPrometheus,
 		"CRLF":              strings.ReplaceAll(theirPrometheus, "\n", "\r\n"),
@@ -106,6 +106,9 @@ func TestARemovalRestoresFilesAsPeopleSaveThem(t *testing.T) {
 				t.Errorf("want one Alertmanager and one entry for the rules:\n%s", d.read(prometheusYML))
 			}
 			wantText(t, d.startedAs[prometheus][len(d.startedAs[prometheus])-1], "for-grace-period=0s")
+			if !d.Exists("/etc/default/prometheus.before-quorate") {
+				t.Error("the arguments have no copy")
+			}
 
 			d.remove("pve", 9921)
 			d.wantFiles(before)
@@ -182,6 +185,7 @@ func installByHand(d *debian) {
 }
 
 func TestAnInstallationByHandIsTakenOverAndGivenBack(t *testing.T) {
+	testkit.Slow(t)
 	d := newDebian(t).withTools()
 	installByHand(d)
 	before := d.files()
@@ -312,7 +316,6 @@ func TestForAConfigurationElsewhereTheEntriesArePrinted(t *testing.T) {
 	if err := must(stack.Open(t.Context(), d.Machine, run)).Finish(t.Context(), &out, true); err != nil {
 		t.Fatal(err)
 	}
-	t.Log(out.String())
 	wantText(t, out.String(), "192.0.2.7:9921", "- name: quorate-critical", "No test message was sent")
 	wantNoText(t, out.String(), "SECRET", "password-of-pve")
 

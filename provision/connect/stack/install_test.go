@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/connect/stack"
@@ -26,7 +27,6 @@ var (
 func TestNewServicesListenOnlyOnThisMachineFromTheirFirstStart(t *testing.T) {
 	d := newDebian(t).withTools()
 	plan := d.connect(d.cluster("pve", 9921, topic))
-	t.Log(plan)
 
 	wantText(t, plan, "install Debian's prometheus and prometheus-alertmanager")
 	for unit, want := range map[string]string{
@@ -221,6 +221,18 @@ func TestAnAddressThatAlertmanagerCannotUseIsRefused(t *testing.T) {
 
 	d.installTheirs(alertmanager, "global: {smtp_smarthost: 'own.example:587', smtp_auth_username: me, smtp_auth_password: p}\n"+theirAlertmanager)
 	d.wantRefusal(d.cluster("pve", 9921, d.notifyFile("smtp://other.example:587/?from=a@b.c&to=d@e.f")), "would send your smtp_auth_username")
+}
+
+func TestOurReceiversUseTheProxyOfTheUserButNotTheirLogin(t *testing.T) {
+	d := newDebian(t).withTools()
+	d.installTheirs(alertmanager, "global: {http_config: {proxy_url: 'http://proxy:3128', authorization: {credentials: THEIRS}}}\n"+theirAlertmanager)
+	d.connect(d.cluster("pve", 9921, d.notifyFile("ntfy://user:password@ntfy.example/topic", "discord://TOKEN@123", "heartbeat https://hc.example/a")))
+
+	ours := string(yamledit.Blocks([]byte(d.read(alertmanagerYML))))
+	wantNoText(t, ours, "THEIRS")
+	if n := strings.Count(ours, "http://proxy:3128"); n != 5 {
+		t.Errorf("%d of 5 entries have the proxy:\n%s", n, ours)
+	}
 }
 
 func TestGrafanaGetsTheDashboardsBesideItsOwn(t *testing.T) {

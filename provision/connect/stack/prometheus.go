@@ -191,10 +191,10 @@ func (s *Stack) planGraceFlag() ([]engine.Change, error) {
 	}
 
 	text := old
-	what := "add " + graceFlag + " to ARGS in " + file + ", so that alerts survive a restart"
+	what := "add " + graceFlag + " to ARGS in " + file + ", so that alerts survive a restart; keep a copy beside it"
 	switch {
 	case s.isLast():
-		text = bytes.Replace(old, []byte(" "+graceFlag), nil, 1)
+		text = withoutGraceFlag(old)
 		what = "remove " + graceFlag + " from " + file
 	case !bytes.Contains(old, []byte("--rules.alert.for-grace-period")):
 		text = argsLine.ReplaceAll(old, []byte(`ARGS="$1 `+graceFlag+`"`))
@@ -202,7 +202,25 @@ func (s *Stack) planGraceFlag() ([]engine.Change, error) {
 	if bytes.Equal(text, old) {
 		return nil, nil
 	}
-	return s.m.PlanFiles(machine.File{Path: file, Data: text, Mode: 0o644, Text: what, Marks: []string{restartMark(s.prometheus.unit)}})
+	return []engine.Change{machine.Change(file, what, func(context.Context) error {
+		if err := s.m.Mark(restartMark(s.prometheus.unit)); err != nil {
+			return err
+		}
+		_, err := yamledit.WriteFile(s.m.Path(file), text)
+		return err
+	})}, nil
+}
+
+func withoutGraceFlag(text []byte) []byte { return bytes.Replace(text, []byte(" "+graceFlag), nil, 1) }
+
+// removeBackupsOfArgs removes the copies that planGraceFlag has made, unless they differ in more than the flag.
+func (s *Stack) removeBackupsOfArgs() error {
+	file := s.prometheus.argsFile()
+	current, err := s.m.Read(file)
+	if err != nil || !s.want.AddsGraceFlag {
+		return err
+	}
+	return yamledit.RemoveBackups(s.m.Path(file), func(text []byte) bool { return bytes.Equal(withoutGraceFlag(text), current) })
 }
 
 // prometheusAdvice returns notes about what only the user can change. Those about their Prometheus come only with an edit.

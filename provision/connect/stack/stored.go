@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -149,10 +150,8 @@ func (s *Stack) planForgetting(context.Context) ([]engine.Change, error) {
 	}
 
 	return []engine.Change{machine.Change(stateDir, "remove "+stateDir+", and the copies of files that have nothing of yours", func(context.Context) error {
-		for _, svc := range []service{s.prometheus, s.alertmanager} {
-			if err := s.removeBackups(svc); err != nil {
-				return err
-			}
+		if err := errors.Join(s.removeBackups(s.prometheus), s.removeBackups(s.alertmanager), s.removeBackupsOfArgs()); err != nil {
+			return err
 		}
 
 		// Without setupFile, no later run would finish the removal. So it goes last.
