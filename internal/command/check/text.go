@@ -79,7 +79,8 @@ func (r Report) advice() string {
 	if n := r.count(); n[OK]+n[Failed]+n[Unknown] > 0 {
 		return ""
 	}
-	return "This machine is not a cluster node. To check a token, run `quorate check --pve.url URL --pve.token-file FILE`. " +
+	return "This machine is not a cluster node. To monitor a cluster from here, run `quorate connect NODE`. " +
+		"To check a token, run `quorate check --pve.url URL --pve.token-file FILE`. " +
 		"To install the exporter on all nodes, run `quorate setup` on one of them. " +
 		"To check a cluster from here, run `quorate check --host NODE`.\n"
 }

@@ -24,7 +24,9 @@ type deliveryCheck struct {
 	samples             []amroute.Labels // a few alerts, with the labels that the checked Prometheus would give them; nil if these are unknown
 	loaded              []amroute.Labels // all loaded alerts, with such labels
 	lacksExternalLabels bool             // the external labels of Prometheus could not be read
+	lacksRules          bool             // no rules of Quorate were found, so it is unknown which inhibition rules fit
 	isCore              bool             // Prometheus has only the core alerts
+	usesBundle          bool
 	testAlert           bool
 	testDescription     string
 	show                func(line string)
@@ -104,11 +106,7 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 	}
 
 	answers := good(alertmanagerItem, address+" answers")
-	checkInhibitions := config.checkInhibitions
-	if d.isCore {
-		checkInhibitions = config.checkInhibitionsForCore
-	}
-	inhibitions := checkInhibitions(d.example, d.alerts)
+	inhibitions := d.checkInhibitions(config)
 	if d.samples == nil {
 		items := append([]check.Item{answers, inhibitions}, notChecked("routes", "receivers", "notifications")...)
 		if d.testAlert {

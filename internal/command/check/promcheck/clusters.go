@@ -93,7 +93,7 @@ func (s snapshot) checkClusters() []check.Item {
 		if whole.hasRemote() {
 			items = append(items, s.checkRemote("nodes"+of, whole)...)
 		} else {
-			items = append(items, whole.checkNodes("nodes"+of)...)
+			items = append(items, s.checkNodes("nodes"+of, whole)...)
 		}
 		items = append(items, s.checkCephJob("Ceph job"+of, clusters[label]))
 	}
@@ -104,7 +104,7 @@ func (s snapshot) checkClusters() []check.Item {
 func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) {
 	const (
 		name   = "labels"
-		repair = "set `labels: {cluster: NAME}` on the targets of both jobs, with one name for each cluster"
+		repair = "set `labels: {cluster: NAME}` on all targets of Quorate, with one name for each cluster"
 	)
 
 	without := s.targetNames(func(t target) bool { return t.cluster == "" })
@@ -170,10 +170,10 @@ func (s snapshot) checkTargetLabels(name string) (items []check.Item) {
 }
 
 // checkNodes checks that each member of the cluster has exactly one target. name is the name of the items.
-func (c cluster) checkNodes(name string) (items []check.Item) {
+func (s snapshot) checkNodes(name string, c cluster) (items []check.Item) {
 	members := c.members()
 	if len(members) == 0 {
-		return []check.Item{unknown(name, "no target reports the nodes of the cluster", "repair the targets; if they are up, run `quorate check` on a node")}
+		return []check.Item{unknown(name, "no target reports the nodes of the cluster", "repair the targets; if they are up, run `quorate check` on the machine of an exporter")}
 	}
 
 	var unidentified, seen, twice []string
@@ -195,7 +195,11 @@ func (c cluster) checkNodes(name string) (items []check.Item) {
 	switch {
 	case len(missing) == 0:
 	case unidentified == nil:
-		items = append(items, failed(name, "no target for "+list(missing), "add each node to both jobs (`quorate bundle write --nodes`, then `quorate bundle prometheus`), and reload Prometheus"))
+		repair := "add each node to the targets of the job " + s.names.NodeJob + ", and reload Prometheus"
+		if s.usesBundle() {
+			repair = "add each node to both jobs (`quorate bundle write --nodes`, then `quorate bundle prometheus`), and reload Prometheus"
+		}
+		items = append(items, failed(name, "no target for "+list(missing), repair))
 	default:
 		items = append(items, unknown(name, "no data from "+list(missing)+"; the node of "+list(unidentified)+" is unknown",
 			"repair the targets, and check that each node has one"))
@@ -224,5 +228,5 @@ func (s snapshot) checkCephJob(name string, c cluster) check.Item {
 		return good(name, "none, and the cluster has no Ceph storage")
 	}
 	return failed(name, "no job scrapes the metrics of Ceph, so no alert about Ceph can fire",
-		"add a job with the same targets and `metrics_path: /ceph`, as in the bundle's examples/prometheus.yml; it does no harm in a cluster without Ceph")
+		"add a job with the same targets and `metrics_path: /ceph`; it does no harm in a cluster without Ceph")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/rulegen"
@@ -43,6 +44,14 @@ func (s snapshot) filesOfSets() (core, full []string) {
 }
 
 func (s snapshot) hasCopiedCore() bool { return s.core != nil && s.core.isCopy }
+
+// usesBundle reports whether advice may name `quorate bundle`. Without rules, only the names of the jobs show a bundle.
+func (s snapshot) usesBundle() bool {
+	if len(s.rules) > 0 {
+		return !s.hasCopiedCore()
+	}
+	return slices.ContainsFunc(s.targets, func(t target) bool { return strings.HasPrefix(t.ScrapePool, bundle.JobPrefix) })
+}
 
 // readCoreSetup completes the snapshot of a Prometheus with only the core alerts: their names, and the targets.
 func (s *snapshot) readCoreSetup(ctx context.Context, p client.Pager, loaded []client.RuleGroup) error {

@@ -75,24 +75,28 @@ func (c routing) missingInhibitions(example routing, alerts []amroute.Labels) in
 	return missing
 }
 
-// checkInhibitions checks that Alertmanager has all inhibition rules of the shipped example.
-func (c routing) checkInhibitions(example routing, alerts []amroute.Labels) check.Item {
+// checkInhibitions checks that the inhibition rules of Alertmanager fit the loaded alerts. The full set needs all of the shipped example.
+// The core alerts lack labels that those rules compare, so they could suppress a core alert about another node.
+func (d deliveryCheck) checkInhibitions(c routing) check.Item {
 	const name = "inhibitions"
-	if missing := c.missingInhibitions(example, alerts); missing > 0 {
-		return failed(name, fmt.Sprintf("missing or old: %d of %d, so one fault can cause many messages", missing, len(example.Inhibitions)), mergeRepair)
+	if d.lacksRules {
+		return notChecked(name)[0]
 	}
-	return good(name, "all loaded")
-}
 
-// checkInhibitionsForCore warns of the inhibition rules of the full set. The core alerts lack labels that these rules compare, so they
-// can suppress an alert about another node.
-func (c routing) checkInhibitionsForCore(example routing, alerts []amroute.Labels) check.Item {
-	const name = "inhibitions"
-
-	// The rules of another version lack a few of the example, and a general rule of the user can have the effects of a few.
-	if c.missingInhibitions(example, alerts) > len(example.Inhibitions)/2 {
+	missing := c.missingInhibitions(d.example, d.alerts)
+	all := len(d.example.Inhibitions)
+	switch {
+	case !d.isCore && missing > 0:
+		return failed(name, fmt.Sprintf("missing or old: %d of %d, so one fault can cause many messages", missing, all), mergeRepair)
+	case !d.isCore:
+		return good(name, "all loaded")
+	case missing > all/2: // the rules of another version lack a few, and a general rule of the user can have the effects of a few
 		return good(name, "optional for the core alerts")
 	}
-	return warning(name, "those of the full set are loaded, and can suppress core alerts about another fault",
-		"remove them from alertmanager.yml; with a bundle, "+mergeRepair)
+
+	repair := "in alertmanager.yml, replace them by the two rules of core-inhibit-rules.yml, and reload Alertmanager"
+	if d.usesBundle {
+		repair = mergeRepair
+	}
+	return warning(name, "those of the full set are loaded, and can suppress core alerts about another fault", repair)
 }

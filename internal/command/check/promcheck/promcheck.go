@@ -48,7 +48,15 @@ func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line str
 		report.Items = []check.Item{unreadable("Prometheus", err)}
 		return report, nil
 	}
-	delivery := deliveryCheck{example: example, alerts: alertLabels(shipped), isCore: s.core != nil, testAlert: testAlert, show: show}
+	delivery := deliveryCheck{
+		example:    example,
+		alerts:     alertLabels(shipped),
+		lacksRules: len(s.rules) == 0,
+		isCore:     s.core != nil,
+		usesBundle: s.usesBundle(),
+		testAlert:  testAlert,
+		show:       show,
+	}
 	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkOverlap(ctx, p),
 		s.checkAlertmanagers(ctx, p, delivery))
 	return report, nil
@@ -175,7 +183,8 @@ func (s snapshot) checkReload() []check.Item {
 		return []check.Item{unreadable(name, s.reloadErr)}
 	case !s.reloadSucceeded:
 		return []check.Item{failed(name, "the last reload failed, so Prometheus uses an older configuration",
-			"correct what `promtool check config /etc/prometheus/prometheus.yml` shows, and reload Prometheus")}
+			"correct what `promtool check config /etc/prometheus/prometheus.yml` shows, and reload Prometheus; "+
+				"a key such as rule_files or scrape_configs may be in the file only once")}
 	}
 	return []check.Item{good(name, "loaded")}
 }

@@ -141,7 +141,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 	},
 		"unknown job name", "unknown labels", "unknown nodes", "unknown Ceph job",
 		"failed rules: Prometheus has no rules.*quorate bundle write",
-		"unknown doubled series", "unknown your rules", "unknown routes", "unknown receivers", "unknown notifications")
+		"unknown doubled series", "unknown your rules", "unknown inhibitions", "unknown routes", "unknown receivers", "unknown notifications")
 
 	run("none with the rules and routes of a pager", func(s *site) {
 		nodes := []install.Node{{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}}

@@ -165,8 +165,7 @@ func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule
 	case s.rulesErr != nil:
 		return []check.Item{unreadable("rules", s.rulesErr)}
 	case len(s.rules) == 0:
-		return []check.Item{failed("rules", "Prometheus has no rules of Quorate",
-			"run `quorate bundle write DIR` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
+		return []check.Item{failed("rules", "Prometheus has no rules of Quorate", s.loadRulesRepair())}
 	case core != nil && full != nil:
 		return []check.Item{failed("rules", "both the core ("+list(core)+") and the full set ("+slices.Min(full)+") are loaded, so alerts come twice",
 			"delete the files of one set or remove them from rule_files, and reload Prometheus")}
@@ -176,6 +175,14 @@ func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule
 
 	needed := slices.DeleteFunc(slices.Clone(shipped), func(r rule) bool { return s.leftOut[r.Name] })
 	return append(compareRules(s.rules, needed, s.names), checkEvaluation(ctx, p, s.rules)...)
+}
+
+// loadRulesRepair returns the advice for a Prometheus without rules of Quorate.
+func (s snapshot) loadRulesRepair() string {
+	if s.usesBundle() {
+		return "run `quorate bundle write DIR` and `quorate bundle prometheus --write FILE`, and reload Prometheus"
+	}
+	return "put core.yaml beside prometheus.yml, add it to the list rule_files there, and reload Prometheus; with a token, `quorate connect NODE` does that"
 }
 
 // compareRules reports the rules that Prometheus has loaded twice, in another version, or not at all. A missing alert is usually no fault,

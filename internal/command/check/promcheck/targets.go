@@ -172,7 +172,8 @@ func (s snapshot) checkTargets() []check.Item {
 	}
 	if !slices.ContainsFunc(s.targets, func(t target) bool { return !t.isForCeph() }) {
 		if s.hasCopiedCore() {
-			return []check.Item{failed("job name", "Prometheus has no job that scrapes the exporters", "add a job with the target NODE:9921 for each node, and reload Prometheus")}
+			return []check.Item{failed("job name", "Prometheus has no job that scrapes the exporters",
+				"add a job with port 9921 of each exporter to the list scrape_configs, and reload Prometheus; with a token, `quorate connect NODE` does that")}
 		}
 		return []check.Item{failed("job name", "Prometheus has no job "+s.names.NodeJob+" that scrapes the exporters",
 			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
@@ -309,7 +310,7 @@ func scrapeRepair(lastError string) string {
 	case has("lookup "):
 		return "correct the name of the target, or add it to DNS or to /etc/hosts of Prometheus"
 	}
-	return "run `quorate check` on the node; check the address of the target, and that the firewall lets Prometheus reach it"
+	return "run `quorate check` on the machine of the exporter; check the address of the target, and that the firewall lets Prometheus reach it"
 }
 
 func (s snapshot) checkInterval() []check.Item {
