@@ -25,7 +25,7 @@ build: ## build bin/quorate and bin/quorate-lab
 # Only the command line sets this. Without it, `make install` builds the program.
 PROGRAM :=
 
-install: ## as root, install the service quorate@ for an exporter with only a token: make install [PROGRAM=FILE] (docs/01-token.md)
+install: ## as root, install the program for `quorate connect`: make install [PROGRAM=FILE] (docs/01-token.md)
 	@[ -n '$(IS_ROOT)$(DESTDIR)' ] || { echo 'Run "make install" as root.' >&2; exit 1; }
 	@$(PACKAGING) .ci/install '$(PROGRAM)' '$(DESTDIR)'
 
