@@ -114,10 +114,8 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	d.connect(run)
 
 	var out bytes.Buffer
-	err := must(stack.Open(t.Context(), d.Machine, run)).Finish(t.Context(), &out, true)
-	t.Log(out.String())
-	if err != nil {
-		t.Fatal(err)
+	if err := must(stack.Open(t.Context(), d.Machine, run)).Finish(t.Context(), &out, true); err != nil {
+		t.Fatalf("%v\n%s", err, &out)
 	}
 	wantText(t, out.String(), "Prometheus: 1 target up", "Test message: routed to quorate-critical")
 	link := "Status page: " + run.PageURL
@@ -133,5 +131,14 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	alerts := must(client.Direct("", "http://"+d.address(alertmanager)).Alerts(t.Context(), `alertname="Heartbeat"`))
 	if len(alerts) != 1 || !alerts[0].IsSuppressed() {
 		t.Errorf("the last heartbeat has no route of ours any more, and is not silenced: %v", alerts)
+	}
+
+	// The healthy first cluster proves nothing about a second one.
+	otherPort, otherCA := startExporter(t, "another password", &quorum)
+	other := d.cluster("lab", otherPort)
+	other.CA = []byte(otherCA)
+	d.connect(other)
+	if err := must(stack.Open(t.Context(), d.Machine, other)).Finish(t.Context(), &out, false); err == nil || !strings.Contains(err.Error(), "401") {
+		t.Errorf("the error is %v, want that of the scrape", err)
 	}
 }

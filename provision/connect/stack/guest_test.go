@@ -254,22 +254,27 @@ func TestBesidePVEExporterOurMetricsAreRenamed(t *testing.T) {
 	}
 }
 
-func TestTheBundleOfTheUserIsUsedAndStays(t *testing.T) {
-	testkit.Slow(t)
-	d := newDebian(t).withTools()
+// installBundle does what the commands of `quorate bundle` do.
+func installBundle(d *debian, cluster bundle.Cluster) {
 	dir := d.Path("/etc/prometheus/quorate")
 	file := bundle.PrometheusFile{Text: []byte(theirPrometheus + pveExporterJob), Dir: d.Path("/etc/prometheus"), BundleDir: dir}
 	merged := must(file.Merge(bundle.Settings{
 		Rules:       bundle.CoreRules,
 		ChooseNames: true,
-		Clusters:    []bundle.Cluster{{Name: "home", Nodes: []string{"localhost"}}},
+		Clusters:    []bundle.Cluster{cluster},
 	}))
 	must(bundle.WriteFiles(dir, must(must(bundle.Render(merged.Settings)).Files(false)), false))
 	if err := merged.Settings.Write(dir); err != nil {
-		t.Fatal(err)
+		d.t.Fatal(err)
 	}
 	d.installTheirs(prometheus, string(merged.Text))
 	d.installTheirs(alertmanager, string(must(ammerge.Merge([]byte(theirAlertmanager), ammerge.Choice{Core: true, Warning: []string{"oncall"}}, "")).Text))
+}
+
+func TestTheBundleOfTheUserIsUsedAndStays(t *testing.T) {
+	testkit.Slow(t)
+	d := newDebian(t).withTools()
+	installBundle(d, bundle.Cluster{Name: "home", Nodes: []string{"localhost"}})
 	before := d.files()
 
 	d.connect(d.cluster("pve", 9921))

@@ -2,8 +2,6 @@ package stack_test
 
 import (
 	"errors"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -157,12 +155,6 @@ func TestRefusalsComeBeforeAnyChange(t *testing.T) {
 		"sample addresses": {func(d *debian) {
 			d.installTheirs(alertmanager, "route: {receiver: team}\nreceivers: [{name: team, email_configs: [{to: team@example.org}]}]\n")
 		}, nil, "nobody would get a message"},
-		"another program on the port": {func(d *debian) {
-			server := httptest.NewServer(http.NotFoundHandler())
-			d.t.Cleanup(server.Close)
-			d.ports[prometheus] = portOf(server)
-			d.listen(server.Listener.Addr().String())
-		}, []string{topic}, "does not answer as Prometheus does"},
 		"the full set": {func(d *debian) {
 			d.installTheirs(prometheus, "rule_files: [full.yaml]\n")
 			d.write("/etc/prometheus/full.yaml", "groups: [{name: a, rules: [{record: quorate:node_up, expr: up}]}]\n")

@@ -37,8 +37,8 @@ func (s *Stack) chooseRules(ctx context.Context) error {
 		return err
 	}
 	if loaded.FullSetFile != "" {
-		return fmt.Errorf("it loads the full set from %s, beside which the core must not run: remove these rules, or install them "+
-			"with `quorate bundle write`", s.unrooted(loaded.FullSetFile))
+		return fmt.Errorf("it loads the full set from %s, beside which the core must not run: remove these rules, or use "+
+			"another machine", s.unrooted(loaded.FullSetFile))
 	}
 	s.want.AddsGraceFlag = s.want.AddsGraceFlag || s.mayAddGraceFlag(loaded)
 
