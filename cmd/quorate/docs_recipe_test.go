@@ -59,8 +59,7 @@ func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 		{Targets: []string{"localhost:9931"}, Labels: map[string]string{"cluster": "lab"}},
 	}
 	want := map[string][]prometheusConfig{
-		"README.md":             {forToken},
-		"docs/01-token.md":      {forToken, forTwoTokens},
+		guideByHand:             {forToken, forTwoTokens},
 		"docs/04-prometheus.md": {forNodes},
 		"Compose":               {forToken},
 
@@ -117,10 +116,13 @@ func recipeCommands(t *testing.T, page, heading string) (all []string) {
 	return all
 }
 
+const guideByHand = "docs/guides/token-by-hand.md"
+
 // The headings of the steps for a token.
 const (
 	stepsOfREADME   = "Monitor your cluster with a token"
 	stepsOfChapter1 = "Set up the exporter and its alerts"
+	stepsByHand     = stepsOfChapter1
 	stepsOfAMove    = "Move from prometheus-pve-exporter"
 )
 
@@ -137,7 +139,7 @@ func TestOnePageHasAllCommandsForAUserOfAnotherExporter(t *testing.T) {
 	guide := pages["docs/guides/other-exporters.md"]
 
 	rest := recipeSection(t, guide, stepsOfAMove)
-	for _, command := range recipeCommands(t, pages["docs/01-token.md"], stepsOfChapter1) {
+	for _, command := range recipeCommands(t, pages[guideByHand], stepsByHand) {
 		var found bool
 		if _, rest, found = strings.Cut(rest, command); !found {
 			t.Fatalf("the next command of the guide is not %q", command)
@@ -155,8 +157,7 @@ func TestEachRecipeHasTheFlagForRestartsWithItsFile(t *testing.T) {
 	const step = "`--rules.alert.for-grace-period=0s` to `ARGS` in `/etc/default/prometheus`"
 	pages := manualPages(t)
 	for name, heading := range map[string]string{
-		"README.md":                      stepsOfREADME,
-		"docs/01-token.md":               stepsOfChapter1,
+		guideByHand:                      stepsByHand,
 		"docs/04-prometheus.md":          "Check the setup",
 		"docs/guides/other-exporters.md": stepsOfAMove,
 	} {
@@ -174,7 +175,7 @@ func TestNoCopyInTheStepsForATokenLosesAFileOfTheUser(t *testing.T) {
 	const copyCommand = "(?m)(?:`|^ *)((?:cp|cat|mv) [^`\n]*/etc/prometheus(?:[^`\n]*&&\n)?[^`\n]*)"
 	pages := manualPages(t)
 
-	for _, name := range []string{"README.md", "docs/01-token.md", "docs/guides/other-exporters.md"} {
+	for _, name := range []string{guideByHand, "docs/guides/other-exporters.md"} {
 		dir := t.TempDir()
 		own := []string{"alertmanager.yml", "core.yaml", "heartbeat.yaml"}
 		for _, file := range own {

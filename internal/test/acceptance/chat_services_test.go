@@ -34,11 +34,19 @@ const markup = "‹markup›"
 // startChat runs a mock. answer is its confirmation of a message.
 func startChat(t *testing.T, name, answer string, service chatService) *chat {
 	c := &chat{name: name}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(c.handler(t, answer, service))
+	t.Cleanup(server.Close)
+
+	c.url = server.URL
+	return c
+}
+
+func (c *chat) handler(t *testing.T, answer string, service chatService) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		body, readErr := io.ReadAll(r.Body)
 		text, err := service(r, body)
 		if err := errors.Join(readErr, err); err != nil {
-			t.Errorf("%s refuses a message: %v\n%s", name, err, body)
+			t.Errorf("%s refuses a message: %v\n%s", c.name, err, body)
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
@@ -47,11 +55,14 @@ func startChat(t *testing.T, name, answer string, service chatService) *chat {
 		defer c.mu.Unlock()
 		c.shown = append(c.shown, strings.ReplaceAll(text, "\u2060", "")) // the word joiner is invisible
 		fmt.Fprint(w, answer)
-	}))
-	t.Cleanup(server.Close)
+	}
+}
 
-	c.url = server.URL
-	return c
+// messages returns all that has arrived.
+func (c *chat) messages() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.shown)
 }
 
 // await returns the first message whose title matches a pattern.

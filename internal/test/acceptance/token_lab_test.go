@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// TestLabTheCoreWithAToken follows the README on a machine beside a cluster with real corosync and Ceph. The three main alerts must also
+// TestLabTheCoreWithAToken follows the steps by hand on a machine beside a cluster with real corosync and Ceph. The three main alerts must also
 // fire in a Prometheus that has the files of the last release.
 func TestLabTheCoreWithAToken(t *testing.T) {
 	testkit.ReleaseOnly(t)
@@ -24,7 +24,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 
 	startExporterWithAToken(t, w)
 	both := []*workstation{
-		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "README.md"),
+		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "docs/guides/token-by-hand.md"),
 		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, lastCommit), "README.md"),
 	}
 	for _, p := range both {
@@ -57,7 +57,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 	}
 }
 
-// startExporterWithAToken starts the exporter of the README on the workstation, with the flags that Quorate prints for the certificates.
+// startExporterWithAToken starts an exporter on the workstation, with the flags that Quorate prints for the certificates.
 // It takes the read-only token that provisioning has made.
 func startExporterWithAToken(t *testing.T, w *workstation) {
 	flags := []string{"--pve.token-file", filepath.Join(w.l.RootHome(), ".local/state/quorate/home/exporter.token")}

@@ -48,8 +48,8 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	c, _ := simulateProxmox(t, o, guests, underHA)
 	c.Advance(past)
 
-	s := &tokenSite{Cluster: c, job: testkit.CoreConfig(t, "../../../docs/01-token.md")}
-	s.token = s.pveum(t, manualBlock(t, "01-token.md", "Set up the exporter and its alerts"))
+	s := &tokenSite{Cluster: c, job: testkit.CoreConfig(t, "../../../docs/guides/token-by-hand.md")}
+	s.token = s.pveum(t, manualBlock(t, "guides/token-by-hand.md", "Set up the exporter and its alerts"))
 
 	places := map[string]string{
 		"token":           write(t, "token", s.token),

@@ -62,6 +62,16 @@ func ListenBeside(pid, network, addr string) (net.Listener, error) {
 	return inNamespace(namespace, func() (net.Listener, error) { return net.Listen(network, addr) })
 }
 
+// DialBeside connects to an IP address from the network namespace of a process.
+func DialBeside(ctx context.Context, pid, network, addr string) (net.Conn, error) {
+	namespace, err := os.Open("/proc/" + pid + "/ns/net")
+	if err != nil {
+		return nil, err
+	}
+	defer namespace.Close()
+	return inNamespace(namespace, func() (net.Conn, error) { return (&net.Dialer{}).DialContext(ctx, network, addr) })
+}
+
 // HTTPClient returns a client that connects from a node. A request takes at most 30 seconds.
 func (l *Lab) HTTPClient(node int) *http.Client {
 	return &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{

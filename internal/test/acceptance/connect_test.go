@@ -1,0 +1,199 @@
+package acceptance
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+const testMessageTitle = ".*Test.*"
+
+// followREADME types the commands of the README, and returns the transcript of the last one.
+func (s *connectSite) followREADME(t *testing.T) (last transcript) {
+	t.Helper()
+	inputs := 0
+	for _, command := range readmeCommands(t) {
+		last = s.mustType(t, command)
+		inputs += 1 + last.answers
+		t.Logf("%s took %s, and needed %d answers", command, last.took, last.answers)
+	}
+
+	// Two commands, the host key, the password and the plan.
+	if inputs != 5 {
+		t.Errorf("the README needs %d inputs, want 5", inputs)
+	}
+	if len(s.ntfy.messages()) == 0 {
+		t.Error("connect has ended before its test message")
+	}
+	return last
+}
+
+// openPage requests a URL from another machine, with the login that the output of connect names. It verifies the certificate.
+func (s *connectSite) openPage(t *testing.T, output, url string) (string, error) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	password := s.sh(t, "cat "+firstGroup(t, output, `The password is in (\S+)\.\n`))
+	request.SetBasicAuth(firstGroup(t, output, `Log in as (\w+)\.`), strings.TrimSpace(password))
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM([]byte(s.sh(t, "cat /etc/quorate/pve/page-ca.pem")))
+
+	response, err := clientBeside(s.lan, &tls.Config{RootCAs: trusted}).Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("%s: %s", url, response.Status)
+	}
+	page, err := io.ReadAll(response.Body)
+	return string(page), err
+}
+
+// awaitOnPage waits until the page at a URL matches each pattern.
+func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...string) {
+	t.Helper()
+	testkit.Poll{Every: 5 * time.Second, Limit: patience}.Eventually(t, func() error {
+		page, err := s.openPage(t, output, url)
+		for _, pattern := range patterns {
+			if err == nil && !regexp.MustCompile(pattern).MatchString(page) {
+				return fmt.Errorf("the page lacks %s:\n%s", pattern, regexp.MustCompile(`(?s)<style.*?</style>|<script.*?</script>`).ReplaceAllString(page, ""))
+			}
+		}
+		return err
+	})
+}
+
+const linkPattern = `Status page: (\S+)`
+
+// loseANode switches pve3 off, and follows the link of the message.
+func (s *connectSite) loseANode(t *testing.T, output string) {
+	t.Helper()
+	link := firstGroup(t, output, linkPattern)
+	if got := firstGroup(t, s.ntfy.await(t, testMessageTitle), linkPattern); got != link {
+		t.Errorf("the test message links to %s, want %s", got, link)
+	}
+	s.awaitOnPage(t, output, link, "healthy", "guest5")
+
+	if err := s.cluster.SetNodeDown(3, true); err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	message := s.ntfy.await(t, "CRITICAL home: Node pve3 .*")
+	t.Logf("the message came %s after the fault", time.Since(began).Round(time.Second))
+	if !strings.Contains(message, "vm:102 (guest2)") {
+		t.Error("the message names no guest of the node")
+	}
+
+	const (
+		chart   = `<polyline points=`
+		history = `<section id="history"(?:[^<]|<[^/]|</[^s]|</s[^e])*pve3` // before the end of that section
+	)
+	s.awaitOnPage(t, output, firstGroup(t, message, linkPattern), "NOT HEALTHY", "pve3 is offline", chart, history)
+}
+
+// configuredDirs has the directories in which connect may write.
+const configuredDirs = "/etc /usr/local/bin /usr/local/lib /usr/local/share /var/lib/quorate-connect"
+
+// lastChanges returns when each file was written, when each service has started, and when each has loaded its configuration.
+func (s *connectSite) lastChanges(t *testing.T) string {
+	t.Helper()
+	changes := s.sh(t, "find "+configuredDirs+` -printf '%p %C@\n' | sort
+systemctl show --property=Id,InvocationID quorate@pve prometheus prometheus-alertmanager`)
+	for _, port := range []string{"9090", "9093"} {
+		changes += firstGroup(t, s.getLocally(t, port+"/metrics"), `\n(\w+_config_last_reload_success_timestamp_seconds .*\n)`)
+	}
+	return changes
+}
+
+// getLocally returns the answer of a port and a path, such as "9090/metrics", on the loopback address of the machine.
+func (s *connectSite) getLocally(t *testing.T, portAndPath string) string {
+	t.Helper()
+	response, err := clientBeside(s.leader, nil).Get("http://127.0.0.1:" + portAndPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatalf("%s: %s, %v", portAndPath, response.Status, err)
+	}
+	return string(body)
+}
+
+// tokens returns the IDs of the tokens that connect has created in the cluster.
+func (s *connectSite) tokens(t *testing.T) []string {
+	t.Helper()
+	users := s.sh(t, "ssh -i /root/key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null pve1 pvesh get /access/users --full 1 --output-format json")
+	return regexp.MustCompile(`"quorate-monitor-\w+"`).FindAllString(users, -1)
+}
+
+// wantNoChange runs a command of connect, which must find nothing to do.
+func (s *connectSite) wantNoChange(t *testing.T, command string) {
+	t.Helper()
+	before := s.lastChanges(t)
+	tokens := s.tokens(t)
+	if len(tokens) != 1 {
+		t.Errorf("the cluster has the tokens %q, want one", tokens)
+	}
+
+	again := s.mustType(t, command)
+	if again.answers > 0 || !strings.Contains(again.text, "Nothing to change.") {
+		t.Error("a further run has a plan, or a question")
+	}
+	if diff := cmp.Diff(before, s.lastChanges(t)) + cmp.Diff(tokens, s.tokens(t)); diff != "" {
+		t.Errorf("a further run has changed:\n%s", diff)
+	}
+}
+
+// wantNoSecretsInTheOpen searches the output of connect, the logs, the argument lists, and the files that all users can read.
+func (s *connectSite) wantNoSecretsInTheOpen(t *testing.T, output string) {
+	t.Helper()
+	open := output + s.sh(t, `journalctl; ps -eww -o args
+setpriv --reuid=nobody --regid=nogroup --clear-groups grep -rIhs '' `+configuredDirs+" /var/log || true")
+	for name, secret := range map[string]string{
+		"the token":           firstGroup(t, s.sh(t, "cat /etc/quorate/pve/token"), `=(\S+)`),
+		"the page's password": strings.TrimSpace(s.sh(t, "cat /etc/quorate/pve/password")),
+		"the topic":           ntfyTopic,
+		"root's password":     rootPassword,
+	} {
+		if strings.Contains(open, secret) {
+			t.Errorf("%s is in the output, a log, an argument list, or a file that all can read", name)
+		}
+	}
+
+	if strings.Contains(s.sh(t, "grep -rIhs '' "+configuredDirs+" /root/.ssh || true"), rootPassword) {
+		t.Error("root's password is stored")
+	}
+}
+
+func TestLabConnectOnANewDebian(t *testing.T) {
+	testkit.ReleaseOnly(t)
+	for _, release := range []string{debian12, debian13} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			s := newConnectSite(t, release)
+			s.watchPorts(t)
+
+			output := s.followREADME(t).text
+			s.wantNoSecretsInTheOpen(t, output)
+			s.mustType(t, "quorate check")
+			s.mustType(t, "quorate check --prometheus http://localhost:9090")
+			s.wantNoChange(t, readmeCommands(t)[1])
+			s.wantNoChange(t, "quorate connect")
+			s.loseANode(t, output)
+		})
+	}
+}
