@@ -39,14 +39,14 @@ func (m *Machine) Read(path string) ([]byte, error) {
 
 // Write replaces a file atomically, and creates its directory.
 func (m *Machine) Write(f File) error {
-	gid, err := m.groupID(f.Group)
+	gid, err := m.GroupID(f.Group)
 	if err != nil {
 		return err
 	}
 	if err := m.Mark(f.Marks...); err != nil {
 		return err
 	}
-	if err := m.makeDir(filepath.Dir(f.Path)); err != nil {
+	if err := m.MakeDir(filepath.Dir(f.Path)); err != nil {
 		return err
 	}
 
@@ -56,12 +56,12 @@ func (m *Machine) Write(f File) error {
 	})
 }
 
-// makeDir creates a directory and its parents. The umask does not apply, because services with other users read the files.
-func (m *Machine) makeDir(dir string) error {
+// MakeDir creates a directory and its parents. The umask does not apply, because services with other users read the files.
+func (m *Machine) MakeDir(dir string) error {
 	if m.Exists(dir) {
 		return nil
 	}
-	if err := m.makeDir(filepath.Dir(dir)); err != nil {
+	if err := m.MakeDir(filepath.Dir(dir)); err != nil {
 		return err
 	}
 
@@ -75,8 +75,8 @@ func (m *Machine) makeDir(dir string) error {
 	return os.Chmod(m.Path(dir), mode)
 }
 
-// groupID returns the ID of a group, or -1 for "".
-func (m *Machine) groupID(name string) (int, error) {
+// GroupID returns the ID of a group, or -1 for "".
+func (m *Machine) GroupID(name string) (int, error) {
 	if name == "" {
 		return -1, nil
 	}
