@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	hook     = "receivers: [{name: a, webhook_configs: [{url: 'http://localhost/hunter2'}]}, {name: b}]\n"
-	minimal  = "route: {receiver: a}\n" + hook
-	telegram = "route: {receiver: a}\nreceivers: [{name: a, telegram_configs: [{chat_id: 1}]}]\n"
+	hook         = "receivers: [{name: a, webhook_configs: [{url: 'http://localhost/hunter2'}]}, {name: b}]\n"
+	minimal      = "route: {receiver: a}\n" + hook
+	withTelegram = "route: {receiver: a}\nreceivers: [{name: a, telegram_configs: [{chat_id: 1}]}]\n"
 )
 
 func must[T any](value T, err error) T {
@@ -178,7 +178,7 @@ func TestRemoveGivesBackTheBytes(t *testing.T) {
 		sample("pasted"),
 		"\ufeff" + strings.ReplaceAll(sample("typical"), "\n", "\r\n"),
 		"route:\n  receiver: a\n  routes:\ninhibit_rules: []\nreceivers:\n- name: a",
-		telegram,
+		withTelegram,
 		"route: {receiver: a, routes: [\n  {receiver: b}]}\n" + hook,
 	} {
 		merged := string(mergeTwice(t, original, Choice{Bundle: "/b"}).Text)
@@ -236,7 +236,7 @@ func TestOnlyNeededTemplatesAreAdded(t *testing.T) {
 
 // The later definition of a template wins.
 func TestTemplatesOfTheUserComeAfterOurs(t *testing.T) {
-	merged := mergeTwice(t, telegram+"templates:\n- mine.tmpl\n# BEGIN quorate\n- quorate/templates/quorate.tmpl\n# END quorate\n", Choice{}).Text
+	merged := mergeTwice(t, withTelegram+"templates:\n- mine.tmpl\n# BEGIN quorate\n- quorate/templates/quorate.tmpl\n# END quorate\n", Choice{}).Text
 	if files := yamledit.Items(must(yamledit.Parse(merged)), "templates"); len(files) != 2 || files[1].Value != "mine.tmpl" {
 		t.Errorf("got\n%s", merged)
 	}
