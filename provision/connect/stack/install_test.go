@@ -69,7 +69,11 @@ func TestALaterRunKeepsTheAddressesThatItDoesNotReplace(t *testing.T) {
 	wantNoText(t, d.connect(run), "add --heartbeat URL")
 	wantText(t, d.read(alertmanagerYML), "ntfy.example/topic", "hc.example/beat")
 
-	d.connect(d.cluster("pve", 9921, "ntfy://ntfy.example/other"))
+	other := d.cluster("pve", 9921, "ntfy://ntfy.example/other")
+	if _, _, err := d.apply(other, 2); !errors.Is(err, errKilled) { // between the edit and the reload
+		t.Fatal(err)
+	}
+	d.connect(other)
 	wantText(t, d.read(alertmanagerYML), "ntfy.example/other", "hc.example/beat")
 	wantNoText(t, d.read(alertmanagerYML), "ntfy.example/topic")
 
