@@ -189,13 +189,16 @@ func trustOf(flags flagsFile, ca []byte) pve.TLSConfig {
 	return trust
 }
 
-// addressesOf returns the hosts of some URLs, and the addresses that they resolve to.
+// addressesOf returns HOST:PORT for the hosts of some URLs, and for the addresses that they resolve to.
 func addressesOf(ctx context.Context, urls ...string) (all []string) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for _, u := range urls {
-		found, _ := net.DefaultResolver.LookupHost(ctx, hostOf(u)) // an alias of SSH has none
-		all = append(append(all, hostOf(u)), found...)
+		host, port := endpointOf(u)
+		found, _ := net.DefaultResolver.LookupHost(ctx, host) // an alias of SSH has none
+		for _, address := range append(found, host) {
+			all = append(all, net.JoinHostPort(address, port))
+		}
 	}
 	return all
 }

@@ -81,6 +81,18 @@ func instanceOf(ctx context.Context, all []instance, c clusterInfo) *instance {
 	return instanceAt(ctx, all, addresses...)
 }
 
+// readsOtherCluster reports whether an instance works, and for another cluster than c. Two sites can use the same private addresses.
+func readsOtherCluster(ctx context.Context, i instance, c clusterInfo) bool {
+	access, err := openToken(ctx, i.token, i.flags.values(flagURL), trustOf(i.flags, i.ca))
+	if err != nil {
+		return false
+	}
+	defer access.close()
+
+	its, err := readCluster(ctx, access.api)
+	return err == nil && (its.name() != c.name() || its.ca != nil && c.ca != nil && !hasSameName(its.ca, c.ca))
+}
+
 func hasSameName(a, b *x509.Certificate) bool { return a.Subject.String() == b.Subject.String() }
 
 // hostName returns the first part of this machine's name, in a form that fits a certificate and the name of a token.

@@ -153,9 +153,14 @@ func (r *Run) reach(ctx context.Context, t *target, all []instance) (err error) 
 	if t.cluster, err = readCluster(ctx, api); err != nil {
 		return err
 	}
-	if known == nil {
-		known = instanceOf(ctx, all, t.cluster)
-		if known != nil && t.wantToken == "" {
+	// So far, only an address connects the instance with this cluster, unless the instance's own token has read it.
+	if usesSavedToken := t.nodeAt != nil; !usesSavedToken {
+		tried := known
+		candidates := slices.DeleteFunc(slices.Clone(all), func(i instance) bool { return readsOtherCluster(ctx, i, t.cluster) })
+		if known == nil || !slices.ContainsFunc(candidates, func(i instance) bool { return i.name == known.name }) {
+			known = instanceOf(ctx, candidates, t.cluster)
+		}
+		if known != nil && known != tried && t.wantToken == "" {
 			r.useSavedToken(ctx, t, *known)
 		}
 	}

@@ -131,6 +131,7 @@ func TestAMistakeIsOneErrorBeforeAnyChange(t *testing.T) {
 func TestAMachineOrAClusterThatCannotBeSetUpIsRefused(t *testing.T) {
 	for want, prepare := range map[string]func(*world){
 		"does not run systemd":  func(w *world) { must(t, os.RemoveAll(w.Path("/run/systemd"))) },
+		"has systemd 249":       func(w *world) { w.Systemd = "249.11-0ubuntu3" },
 		"use a machine outside": func(w *world) { w.SetUnit("quorate.service", machine.UnitState{Exists: true}) },
 		"has no quorum": func(w *world) {
 			w.clusters[0].Partition([]int{1}, []int{2}, []int{3})
@@ -302,6 +303,19 @@ func TestAnotherClusterGetsItsOwnInstance(t *testing.T) {
 		t.Errorf("the users are %s, and these units run: %v", users, w.loaded)
 	}
 	wantText(t, w.remove(""), "Nothing to change")
+}
+
+func TestAnAddressDoesNotGiveTheInstanceOfAWorkingClusterToAnother(t *testing.T) {
+	w := newWorld(t)
+	w.connect(w.host(1))
+	other := w.addCluster(pvesim.Options{ClusterName: "site2"})
+	w.write("/etc/quorate/pve/flags", "--pve.url=https://"+other.Node(2).Addr()+"\n"+w.read("/etc/quorate/pve/flags"), 0o600)
+	wantText(t, w.connect(""), "your URL https://"+other.Node(2).Addr()+" does not work now")
+	first := w.files("/etc/quorate/pve")
+
+	w.connect(hostOf(other.Node(1).Addr()))
+	w.wantWorking("site2", 3)
+	wantSameFiles(t, w.files("/etc/quorate/pve"), first)
 }
 
 func TestARemovalKeepsEditedExceptionsAndNeedsNoCluster(t *testing.T) {

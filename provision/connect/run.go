@@ -101,6 +101,15 @@ func (r *Run) check(ctx context.Context) error {
 		return errors.New("this machine does not run systemd: docs/guides/containers.md describes the setup with Docker Compose")
 	}
 
+	const oldestSystemd = 252 // for the credentials of the unit
+	version, err := r.Machine.SystemdVersion(ctx)
+	if err != nil {
+		return err
+	}
+	if version < oldestSystemd {
+		return fmt.Errorf("this machine has systemd %d, and the service needs %d or newer, as in Debian 12: use a newer system", version, oldestSystemd)
+	}
+
 	ofPackage, err := r.Machine.Unit(ctx, "quorate.service")
 	if err != nil {
 		return err
@@ -174,10 +183,14 @@ func (r *Run) apply(ctx context.Context, plan *engine.Plan, steps []engine.Step)
 	opt.OnEvent = printer.Print
 	result, err := engine.Apply(ctx, steps, nil, opt)
 	r.touched = result.Touched
-	if err != nil && result.Touched {
-		return fmt.Errorf("%w\nnext: run the same command again; it continues where this run stopped", err)
+	const next = "run the same command again; it continues where this run stopped"
+	switch {
+	case err == nil, !result.Touched:
+		return err
+	case len(result.Failed) > 0: // the errors are on the screen already
+		return errors.New("the run stopped in the step " + result.Failed[0].Step + "\nnext: correct the cause and " + next)
 	}
-	return err
+	return fmt.Errorf("%w\nnext: %s", err, next)
 }
 
 func (r *Run) options(cluster string) engine.Options {

@@ -164,6 +164,9 @@ func findURLs(ctx context.Context, f urlFinder, i instance, nodeAt map[string]st
 		if s.working == "" && nodeAt[url] != "" {
 			s.working = url
 		}
+		if nodeAt != nil && nodeAt[url] == "" {
+			s.notes = append(s.notes, "your URL "+url+" does not work now: `quorate check` shows why")
+		}
 	}
 	for k, n := range members {
 		if s.working == "" {
@@ -187,7 +190,7 @@ func leadsTo(ctx context.Context, url string, n pve.Member, nodeAt map[string]st
 		return node == n.Name
 	}
 	label, _, _ := strings.Cut(hostOf(url), ".")
-	return strings.EqualFold(label, n.Name) || slices.Contains(addressesOf(ctx, url), n.IP)
+	return strings.EqualFold(label, n.Name) || slices.Contains(addressesOf(ctx, url), net.JoinHostPort(n.IP, pve.DefaultPort))
 }
 
 // add adds the flags for a node. If it does not answer, it keeps those that it has in old.

@@ -19,6 +19,8 @@ import (
 type Sim struct {
 	*machine.Machine
 
+	Systemd string // its version
+
 	// OnUnit is called for start, restart, reload and stop. Its error fails the command. It can be nil.
 	OnUnit func(verb, unit string) error
 	// Other runs all commands that the Sim does not know, such as apt-get. If it is nil, they fail.
@@ -32,7 +34,7 @@ type Sim struct {
 // New returns a machine with systemd, and with the groups prometheus and grafana.
 func New(t testing.TB) *Sim {
 	t.Helper()
-	s := &Sim{units: map[string]machine.UnitState{}}
+	s := &Sim{Systemd: "252.39-1~deb12u1", units: map[string]machine.UnitState{}}
 	s.Machine = &machine.Machine{Root: t.TempDir(), Run: s.run, Clock: wait.WallClock{}, Log: slog.New(slog.DiscardHandler)}
 
 	groups := fmt.Appendf(nil, "prometheus:x:%d:\ngrafana:x:%[1]d:\n", os.Getgid())
@@ -74,6 +76,8 @@ func (s *Sim) run(ctx context.Context, argv ...string) (string, error) {
 	switch {
 	case verb == "daemon-reload":
 		return "", nil
+	case verb == "show" && strings.Contains(line, "=Version"):
+		return s.Systemd + "\n", nil
 	case verb == "show" && strings.Contains(line, "ActiveState"):
 		return show(state), nil
 	case verb == "enable", verb == "disable":

@@ -26,6 +26,18 @@ func (m *Machine) IsMarked(name string) bool { return m.Exists(markPath(name)) }
 // Unmark stores that the work is done.
 func (m *Machine) Unmark(name string) error { return m.Remove(markPath(name)) }
 
+// SystemdVersion returns the release of the systemd that runs, such as 252.
+func (m *Machine) SystemdVersion(ctx context.Context) (version int, _ error) {
+	out, err := m.Run(ctx, "systemctl", "show", "--property=Version", "--value")
+	if err != nil {
+		return 0, err
+	}
+	if _, err := fmt.Sscanf(strings.TrimPrefix(out, "v"), "%d", &version); err != nil {
+		return 0, fmt.Errorf("systemd reports the version %q, which does not begin with a number", strings.TrimSpace(out))
+	}
+	return version, nil
+}
+
 // A UnitState is the state of a systemd unit. For a unit that does not exist, all fields are false.
 type UnitState struct{ Exists, Enabled, Active bool }
 
