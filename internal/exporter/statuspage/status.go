@@ -194,7 +194,8 @@ func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []s
 			gaps = append(gaps, "why "+g.String()+" has just stopped on "+g.Node)
 		}
 	}
-	if s.Pager == nil { // the verdict itself reports a pager that cannot be read
+	// The verdict itself reports a pager that cannot be read. A remote exporter reads all nodes without Prometheus.
+	if s.Pager == nil || s.Remote {
 		return gaps
 	}
 
