@@ -74,20 +74,38 @@ func afterRequest(w *world, _ *Run, n int) func() bool {
 	}
 }
 
-// eachCut runs a command once for each point at which it can be killed. prepare makes the world, and check gets it after the kill.
+// eachCut runs a command once for each point at which it can be killed. prepare makes the world, and returns the check after the kill.
+// Only the release check tries all points.
 func eachCut(t *testing.T, command func(*Run, context.Context) (int, error), prepare func(*world) (check func())) {
-	for name, cut := range map[string]cut{"change": afterChange, "systemctl": atSystemctl, "request": afterRequest} {
-		for n, wasReached := 1, true; wasReached && !t.Failed(); n++ {
-			wasReached = false
-			t.Run(fmt.Sprint(name, n), func(t *testing.T) {
+	for _, kind := range []struct {
+		name         string
+		cut          cut
+		most, sample int // more points than any run has; how many of them CI tries
+	}{{"change", afterChange, 45, 4}, {"systemctl", atSystemctl, 5, 2}, {"request", afterRequest, 5, 2}} {
+		var points []int
+		for n := range kind.most {
+			points = append(points, n+1)
+		}
+		if !testkit.InReleaseCheck() {
+			points = testkit.Sample(t, points, kind.sample)
+		}
+
+		for _, n := range points {
+			wasReached := true
+			t.Run(fmt.Sprint(kind.name, n), func(t *testing.T) {
 				w := newWorld(t)
 				check := prepare(w)
 				r := w.newRun(w.host(1))
-				repair := cut(w, r, n)
+				repair := kind.cut(w, r, n)
 				_, _ = w.try(r, command) // it fails if it was cut
-				wasReached = repair()
+				if wasReached = repair(); wasReached && n == kind.most {
+					t.Error("the run has further points: raise their number")
+				}
 				check()
 			})
+			if !wasReached {
+				break
+			}
 		}
 	}
 }
