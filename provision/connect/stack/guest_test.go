@@ -337,6 +337,21 @@ func TestForAConfigurationElsewhereTheEntriesArePrinted(t *testing.T) {
 	d.wantFiles(before)
 }
 
+func TestARemovalLeavesAPrometheusThatNoRunHasEdited(t *testing.T) {
+	d := newDebian(t)
+	d.write("/proc/"+pidOf(prometheus)+"/cmdline", "/usr/bin/conmon\x00")
+	d.SetUnit(prometheus, machine.UnitState{Exists: true, Active: true})
+	container := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
+	defer container.Close()
+	d.ports[prometheus] = portOf(container)
+	d.connect(d.cluster("pve", 9921))
+
+	const withABundle = "rule_files:\n  # BEGIN quorate\n  - quorate/rules/*.yaml\n  # END quorate\n"
+	d.installTheirs(prometheus, withABundle)
+	d.remove("pve", 9921)
+	wantText(t, d.read(prometheusYML), withABundle)
+}
+
 func TestAnAlertmanagerOnAnotherMachineIsNotInstalledHere(t *testing.T) {
 	d := newDebian(t)
 	d.installTheirs(prometheus, strings.Replace(theirPrometheus, "ALERTMANAGER", "alerts.example:9093", 1))

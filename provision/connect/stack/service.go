@@ -119,6 +119,10 @@ func (s *Stack) checkIsPrometheus(ctx context.Context) error {
 
 // find finds out how this machine runs a program. knownConfig is the file that an earlier run has edited, or "".
 func (s *Stack) find(ctx context.Context, p program, knownConfig string) (service, error) {
+	if s.settings.Remove && knownConfig == "" { // no run has edited what runs here now
+		return unmanaged(p), nil
+	}
+
 	argsText, err := s.m.Read(p.argsFile())
 	if err != nil {
 		return service{}, err
@@ -148,11 +152,11 @@ func (s *Stack) find(ctx context.Context, p program, knownConfig string) (servic
 	switch {
 	case err != nil:
 		return service{}, err
-	case s.settings.Remove && knownConfig != "":
+	case s.settings.Remove:
 		debian = debian.withArgs(argsIn(argsText))
 		debian.config = knownConfig
 		return debian, nil
-	case isPortUsed || s.settings.Remove:
+	case isPortUsed:
 		s.m.Log.Debug("no unit runs the program that has this port", "program", p.title, "port", p.port)
 		return unmanaged(p), nil
 	case debian.owner == ours:
