@@ -81,6 +81,23 @@ func (s *Stack) addresses() []relay.Address {
 	return relay.ParseInstalled(strings.Join(s.want.Addresses, "\n"))
 }
 
+// kindsOf returns the services of the addresses, each once, as people call them.
+func kindsOf(all []relay.Address) (kinds []string) {
+	for _, a := range all {
+		kind := a.Kind()
+		switch {
+		case a.IsHeartbeat():
+			kind = "a heartbeat"
+		case kind == "smtp":
+			kind = "mail"
+		}
+		if !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
+}
+
 func (s *Stack) hasHeartbeat() bool {
 	return !s.isLast() && slices.ContainsFunc(s.addresses(), relay.Address.IsHeartbeat)
 }

@@ -33,7 +33,7 @@ var errNoAddress = errors.New("nobody would get a message, because Alertmanager 
 	"add --notify, such as --notify ntfy://ntfy.sh/TOPIC")
 
 func (s *Stack) alertmanagerStep() engine.Step {
-	return engine.Step{Name: alertmanagerStep, Title: "Messages", Plan: s.planAlertmanager}
+	return engine.Step{Name: alertmanagerStep, Title: "messages", Plan: s.planAlertmanager}
 }
 
 func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
@@ -89,16 +89,7 @@ func (s *Stack) describeAlertmanagerEdit() string {
 	if s.isLast() {
 		return "remove the entries of `quorate connect`"
 	}
-	var kinds []string
-	for _, a := range s.addresses() {
-		kind := a.Kind()
-		if a.IsHeartbeat() {
-			kind = "a heartbeat"
-		}
-		if !slices.Contains(kinds, kind) {
-			kinds = append(kinds, kind)
-		}
-	}
+	kinds := kindsOf(s.addresses())
 	if kinds == nil {
 		return "add the inhibition rules of Quorate"
 	}

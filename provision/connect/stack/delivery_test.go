@@ -117,7 +117,8 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	if err := must(stack.Open(t.Context(), d.Machine, run)).Finish(t.Context(), &out, true); err != nil {
 		t.Fatalf("%v\n%s", err, &out)
 	}
-	wantText(t, out.String(), "Prometheus: 1 target up", "Test message: routed to quorate-critical")
+	wantText(t, out.String(), "Prometheus: 1 target up", "Test message: sent by ntfy, mail.")
+	wantNoText(t, out.String(), "discord")
 	link := "Status page: " + run.PageURL
 	got.await(t, "/topic urgent", "Test alert of Quorate", link)
 	got.await(t, "mail CRITICAL", "Test alert of Quorate", link)

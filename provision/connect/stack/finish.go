@@ -9,13 +9,16 @@ import (
 	"net/url"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -23,8 +26,8 @@ import (
 // startTime is how long Prometheus may take to scrape a new target after a restart. It first reads its last hours of data.
 const startTime = 3 * time.Minute
 
-// Finish proves that the Steps have worked, with the checks of `quorate check`. With sendTest, it also sends a test message. For a service
-// that is elsewhere, it prints what to add.
+// Finish proves that Prometheus scrapes the exporter. With sendTest, it also runs the checks of `quorate check`, and sends a test message.
+// For a service that is elsewhere, it prints what to add.
 func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error {
 	text, err := s.instructions()
 	if err != nil {
@@ -33,6 +36,7 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 	if s.m.Exists(path.Join(shareDir, "dashboards")) {
 		text += "Grafana has the dashboards in its folder Quorate.\n"
 	}
+
 	lacksReceivers := s.alertmanager.owner == elsewhere && len(s.want.Addresses) > 0
 	needsLogin := s.prometheus.url == "" || s.alertmanager.owner == theirs && s.alertmanager.url == ""
 	if s.prometheus.owner == elsewhere || lacksReceivers || needsLogin {
@@ -41,48 +45,74 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 		return err
 	}
 
-	report, err := s.check(ctx, out, sendTest)
+	p := client.Direct(s.prometheus.url, "")
+	show := oncePerSubject(out)
+	if err := s.awaitScrape(ctx, p, show); err != nil {
+		return fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)
+	}
+	if !sendTest {
+		_, err := io.WriteString(out, text+"Prometheus scrapes the exporter.\n")
+		return err
+	}
+
+	report, err := promcheck.Run(ctx, p, true, show)
 	if err != nil {
 		return err
 	}
-	var problems []check.Item
-	isProven := true
-	for _, item := range report.Items {
-		switch {
-		case item.State == check.OK && item.Name == "targets":
-			text += "Prometheus: " + plaintext.Line(item.Found) + ".\n"
-		case item.State == check.OK && item.Name == "test alert":
-			text += "Test message: " + plaintext.Line(item.Found) + ".\n"
-		case item.State == check.Failed, item.State == check.Unknown, item.State == check.Warning:
-			problems = append(problems, item)
-			isUnreadable := item.State == check.Unknown && item.Name == "Alertmanager" && s.alertmanager.owner == elsewhere // as with a login
-			isProven = isProven && (item.State == check.Warning || isUnreadable)
-		}
-	}
-	if problems != nil {
-		text += check.Overview([]check.Report{{Machine: report.Machine, Items: problems}}, false)
-	}
-
-	if _, err := io.WriteString(out, s.settings.Redact.Clean(text)); err != nil || isProven {
+	results, isProven := s.describe(report)
+	if _, err := io.WriteString(out, s.settings.Redact.Clean(text+results)); err != nil || isProven {
 		return err
 	}
 	return errors.New("alerts may not reach you: repair what the lines above name, and run this command again")
 }
 
-func (s *Stack) check(ctx context.Context, out io.Writer, sendTest bool) (check.Report, error) {
+// oncePerSubject returns a function that prints only the first of the lines "waiting for SUBJECT: STATE" with the same subject.
+func oncePerSubject(out io.Writer) func(line string) {
 	last := ""
-	show := func(line string) {
-		if line != last {
+	return func(line string) {
+		if subject, _, _ := strings.Cut(line, ":"); subject != last {
+			last = subject
 			_, _ = fmt.Fprintln(out, plaintext.Line(line)) // Finish reports an error of out
 		}
-		last = line
+	}
+}
+
+// describe returns the lines about the targets, the test message and the problems of a report.
+func (s *Stack) describe(report check.Report) (text string, isProven bool) {
+	getsNoTest := func(a relay.Address) bool { return a.IsHeartbeat() || a.For == pager.DayReceiver }
+	kinds := kindsOf(slices.DeleteFunc(s.addresses(), getsNoTest))
+
+	var problems []check.Item
+	isProven = true
+	for _, item := range report.Items {
+		// Alertmanager sends to ntfy with its integration for Discord, and the checks know only that name.
+		if slices.Contains(kinds, "ntfy") && !slices.Contains(kinds, "discord") {
+			item.Found = strings.ReplaceAll(item.Found, "discord", "ntfy")
+		}
+
+		switch {
+		case item.State == check.OK && item.Name == "targets":
+			text += "Prometheus: " + plaintext.Line(item.Found) + ".\n"
+		case item.State == check.OK && item.Name == "test alert" && kinds != nil:
+			text += "Test message: sent by " + strings.Join(kinds, ", ") + ". Check that it has arrived.\n"
+		case item.State == check.OK && item.Name == "test alert":
+			text += "Test message: " + plaintext.Line(item.Found) + ".\n"
+		case item.State == check.Warning:
+			problems = append(problems, item)
+		case item.State == check.Failed, item.State == check.Unknown:
+			problems = append(problems, item)
+			isUnreadable := item.State == check.Unknown && item.Name == "Alertmanager" && s.alertmanager.owner == elsewhere // as with a login
+			isProven = isProven && isUnreadable
+		}
 	}
 
-	p := client.Direct(s.prometheus.url, "")
-	if err := s.awaitScrape(ctx, p, show); err != nil {
-		return check.Report{}, fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)
+	if problems != nil {
+		text += check.Overview([]check.Report{{Machine: report.Machine, Items: problems}}, false)
 	}
-	return promcheck.Run(ctx, p, sendTest, show)
+	if !isProven && s.alertmanager.unit != "" {
+		text += "`journalctl -e -u " + s.alertmanager.unit + "` shows the log of Alertmanager.\n"
+	}
+	return text, isProven
 }
 
 // awaitScrape returns when Prometheus has scraped the exporter of this run. Until then, the checks cannot tell that its target is one of

@@ -23,7 +23,7 @@ const (
 )
 
 func (s *Stack) grafanaStep() engine.Step {
-	return engine.Step{Name: grafanaStep, Title: "Dashboards", Plan: s.planGrafana}
+	return engine.Step{Name: grafanaStep, Title: "dashboards", Plan: s.planGrafana}
 }
 
 func (s *Stack) planGrafana(ctx context.Context) ([]engine.Change, error) {

@@ -18,7 +18,7 @@ import (
 const prometheusStep = "prometheus"
 
 func (s *Stack) prometheusStep() engine.Step {
-	return engine.Step{Name: prometheusStep, Title: "Scrape job and alert rules", Plan: s.planPrometheus}
+	return engine.Step{Name: prometheusStep, Title: "scrape job and alert rules", Plan: s.planPrometheus}
 }
 
 // planPrometheus writes a file before the configuration names it, and removes it afterwards. So Prometheus can start at any time.

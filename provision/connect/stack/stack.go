@@ -94,7 +94,7 @@ func (s *Stack) Steps() []engine.Step {
 		return nil
 	}
 	return inOrder(
-		engine.Step{Name: "monitoring", Title: "Programs that store metrics and send messages", Plan: s.planPrograms},
+		engine.Step{Name: "monitoring", Title: "programs that store metrics and send messages", Plan: s.planPrograms},
 		s.alertmanagerStep(), s.prometheusStep(), s.grafanaStep(),
 	)
 }
@@ -106,7 +106,7 @@ func (s *Stack) RemoveSteps() []engine.Step {
 	}
 	return inOrder(
 		s.grafanaStep(), s.prometheusStep(), s.alertmanagerStep(),
-		engine.Step{Name: "monitoring", Title: "Stored settings of the monitoring", Plan: s.planForgetting},
+		engine.Step{Name: "monitoring", Title: "stored settings of the monitoring", Plan: s.planForgetting},
 	)
 }
 
