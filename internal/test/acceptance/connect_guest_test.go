@@ -102,7 +102,10 @@ func (s *connectSite) installOwnStack(t *testing.T, config, rules string) *ownSt
 	})
 	serveUntilTheEnd(t, s.listen(t, otherAddress+":9100"), mux)
 
-	s.sh(t, "apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends prometheus prometheus-alertmanager")
+	// Alertmanager's gossip would need a private address and a default route.
+	s.sh(t, `echo 'ARGS="--cluster.listen-address="' >/etc/default/prometheus-alertmanager
+apt-get update
+DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o Dpkg::Options::=--force-confold prometheus prometheus-alertmanager`)
 	s.do(t,
 		nodes.WriteFile("/etc/prometheus/prometheus.yml", "0644", []byte(config)),
 		nodes.WriteFile("/etc/prometheus/own-rules.yml", "0644", []byte(rules)),
