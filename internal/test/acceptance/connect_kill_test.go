@@ -51,6 +51,8 @@ func (s *connectSite) runUntil(t *testing.T, command string, stop func(line stri
 		cancel()
 	}
 	err = cmd.Wait()
+	// That was only nsenter. A killed program keeps its lock until its last write has ended.
+	polling.Until(t, "the end of all processes of the run", func() bool { return syscall.Kill(-cmd.Process.Pid, 0) != nil })
 	t.Logf("\n# %s\n%s(%v)", command, output, err)
 	if err != nil && !wasKilled {
 		t.Fatal("connect has failed")

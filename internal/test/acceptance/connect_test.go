@@ -76,7 +76,7 @@ func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...
 	})
 }
 
-const linkPattern = `Status page: (\S+)`
+const linkPattern = `(?m)^Status page: (\S+)`
 
 // loseANode switches pve3 off, and follows the link of the message.
 func (s *connectSite) loseANode(t *testing.T, output string) {
