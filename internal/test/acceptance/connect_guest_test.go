@@ -145,10 +145,11 @@ func TestLabConnectBesideAnOwnPrometheus(t *testing.T) {
 	for _, tt := range []struct {
 		name, release string
 		config, rules string
+		title         string
 		changed       string // a query that finds a changed result of the user's rules
 	}{
-		{"alone", debian12, ownPrometheusConfig, ownRules, ordersChanged},
-		{"with prometheus-pve-exporter", debian13, ownPrometheusConfig + pveExporterJob, ownRules + pveExporterRule,
+		{"alone", debian12, ownPrometheusConfig, ownRules, nodeDownTitle, ordersChanged},
+		{"with prometheus-pve-exporter", debian13, ownPrometheusConfig + pveExporterJob, ownRules + pveExporterRule, bundleNodeDownTitle,
 			ordersChanged + ` or max_over_time(own:guests[1h]) != 2 or absent(own:guests)`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -164,7 +165,7 @@ func TestLabConnectBesideAnOwnPrometheus(t *testing.T) {
 			s.wantNoSecretsInTheOpen(t, output)
 			s.mustType(t, "quorate check --prometheus http://localhost:9090")
 			s.wantNoChange(t, readmeCommands(t)[1])
-			s.loseANode(t, output)
+			s.loseANode(t, output, tt.title)
 
 			// One of the user's alerts has the name and the severity of the one that fires for pve3.
 			close(own.closed)
@@ -183,6 +184,9 @@ func TestLabConnectBesideAnOwnPrometheus(t *testing.T) {
 			}
 			if loaded := s.getLocally(t, "9090/api/v1/status/config") + s.getLocally(t, "9093/api/v2/status"); strings.Contains(loaded, "quorate") {
 				t.Errorf("the services still have Quorate's entries:\n%s", loaded)
+			}
+			if active := s.getLocally(t, "9093/api/v2/alerts?silenced=false&filter=cluster%3Dhome"); strings.TrimSpace(active) != "[]" {
+				t.Errorf("the user's routes now get Quorate's last alerts: %s", active)
 			}
 
 			if got := slices.Compact(slices.Sorted(slices.Values(own.receivers.messages()))); !slices.Equal(got, []string{"rest NodeDown\n", "shop ShopClosed\n"}) {

@@ -16,7 +16,12 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-const testMessageTitle = ".*Test.*"
+// Patterns for the titles of messages. A bundle has the name of the cluster at another place.
+const (
+	testMessageTitle    = "CRITICAL Test alert of Quorate home"
+	nodeDownTitle       = "CRITICAL home: Node pve3 is offline in the cluster"
+	bundleNodeDownTitle = `CRITICAL Node pve3 is offline in the cluster \(home\)`
+)
 
 // followREADME types the commands of the README, and returns the transcript of the last one.
 func (s *connectSite) followREADME(t *testing.T) (last transcript) {
@@ -79,7 +84,7 @@ func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...
 const linkPattern = `(?m)^Status page: (\S+)`
 
 // loseANode switches pve3 off, and follows the link of the message.
-func (s *connectSite) loseANode(t *testing.T, output string) {
+func (s *connectSite) loseANode(t *testing.T, output, title string) {
 	t.Helper()
 	link := firstGroup(t, output, linkPattern)
 	if got := firstGroup(t, s.ntfy.await(t, testMessageTitle), linkPattern); got != link {
@@ -91,7 +96,7 @@ func (s *connectSite) loseANode(t *testing.T, output string) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	message := s.ntfy.await(t, "CRITICAL home: Node pve3 .*")
+	message := s.ntfy.await(t, title)
 	t.Logf("the message came %s after the fault", time.Since(began).Round(time.Second))
 	if !strings.Contains(message, "vm:102 (guest2)") {
 		t.Error("the message names no guest of the node")
@@ -193,7 +198,7 @@ func TestLabConnectOnANewDebian(t *testing.T) {
 			s.mustType(t, "quorate check --prometheus http://localhost:9090")
 			s.wantNoChange(t, readmeCommands(t)[1])
 			s.wantNoChange(t, "quorate connect")
-			s.loseANode(t, output)
+			s.loseANode(t, output, nodeDownTitle)
 		})
 	}
 }
