@@ -168,7 +168,8 @@ func (s *Stack) planLoad(ctx context.Context, svc service, text []byte, isChange
 		what = "stop and disable "
 		commands = [][]string{{"systemctl", "disable", svc.unit}, {"systemctl", "stop", svc.unit}}
 		notes = append(notes, machine.Note(svc.unit, "the package stays; `apt purge "+svc.unit+"` removes it with its data"))
-	case svc.owner == ours && !s.settings.Remove && !(state.Active && state.Enabled):
+	case svc.owner == ours && !s.settings.Remove && (needsRestart || !state.Active || !state.Enabled):
+		// apt starts a new service, and leaves it marked for a restart. The run then shows the same words as its plan.
 		what = "enable and start "
 		commands = [][]string{{"systemctl", "enable", svc.unit}, {"systemctl", "restart", svc.unit}}
 	case !isChanged:

@@ -317,6 +317,9 @@ func (d *debian) apply(settings stack.Settings, limit int) (plan string, made in
 				return text.String(), made, errKilled
 			}
 			made++
+			if strings.HasPrefix(c.Path, "unit/") && !strings.Contains(text.String(), c.Text+"\n") {
+				d.t.Errorf("the run does %q, which is not in its plan:\n%s", c.Text, &text)
+			}
 			if err := c.Do(ctx, operation.Reporter{}); err != nil {
 				return text.String(), made, err
 			}
