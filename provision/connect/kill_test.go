@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -108,6 +109,29 @@ func eachCut(t *testing.T, command func(*Run, context.Context) (int, error), pre
 			}
 		}
 	}
+}
+
+func TestTheTemporaryFilesOfAKilledWriteAreRemoved(t *testing.T) {
+	w := newWorld(t)
+	empty := w.files("/")
+	killInWrites := func() {
+		for _, dir := range []string{"/usr/local/bin", "/usr/local/lib/systemd/system", "/etc/quorate/pve", machine.StateDir} {
+			must(t, w.MakeDir(dir))
+			must(t, os.WriteFile(w.Path(dir+"/.quorate-1.tmp"), []byte("a secret"), 0o600))
+		}
+	}
+
+	killInWrites()
+	w.connect(w.host(1))
+	for path := range w.files("/") {
+		if strings.HasSuffix(path, ".tmp") {
+			t.Errorf("the next run has left %s", path)
+		}
+	}
+
+	killInWrites()
+	w.remove("")
+	wantSameFiles(t, w.files("/"), empty)
 }
 
 func TestARunAfterAKillConverges(t *testing.T) {

@@ -228,6 +228,9 @@ func (r *Run) forget(i instance) error {
 		}
 	}
 
+	for _, file := range []string{programFile, unitFile, i.file(flagsName), i.dropIn()} {
+		r.Machine.RemoveLeftovers(path.Dir(file))
+	}
 	// A directory that has other files stays.
 	for _, dir := range []string{i.dir(), instancesDir, path.Dir(i.dropIn())} {
 		_ = os.Remove(r.Machine.Path(dir))

@@ -50,11 +50,16 @@ func (m *Machine) Write(f File) error {
 		return err
 	}
 
+	m.RemoveLeftovers(filepath.Dir(f.Path))
 	return atomicfile.Replace(m.Path(f.Path), func(file *os.File) error {
 		_, err := file.Write(f.Data)
 		return errors.Join(err, file.Chown(-1, gid), file.Chmod(f.Mode))
 	})
 }
+
+// RemoveLeftovers removes the temporary files that a killed Write has left in a directory. They can have a secret. None is in use, because
+// only one run at a time changes the machine, and it writes one file after the other.
+func (m *Machine) RemoveLeftovers(dir string) { atomicfile.RemoveLeftovers(m.Path(dir)) }
 
 // MakeDir creates a directory and its parents. The umask does not apply, because services with other users read the files.
 func (m *Machine) MakeDir(dir string) error {
@@ -94,6 +99,7 @@ func (m *Machine) GroupID(name string) (int, error) {
 
 // Remove removes a file, which need not exist.
 func (m *Machine) Remove(path string) error {
+	m.RemoveLeftovers(filepath.Dir(path))
 	if err := os.Remove(m.Path(path)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
