@@ -73,6 +73,19 @@ func endpointOf(text string) (host, port string) {
 	return strings.Trim(text, "[]"), pve.DefaultPort
 }
 
+// checkNode refuses an address for messages in the place of the node. Its server would get the login, and so root's password.
+func checkNode(text string) error {
+	scheme, rest, isURL := strings.Cut(text, "://")
+	if !isURL {
+		rest = text
+	}
+	host, _, _ := strings.Cut(strings.TrimPrefix(rest, "root@"), "/")
+	if strings.Contains(host, "@") || isURL && !slices.Contains([]string{"https", "http", "ssh"}, scheme) {
+		return usage("name only a node, as in `quorate connect pve1`: it logs in as root, and an address for messages belongs after --notify")
+	}
+	return nil
+}
+
 // plainNode returns a node without what people copy with it: root@, or the URL of its web interface. Only an unusual port stays.
 func plainNode(text string) string {
 	host, port := endpointOf(strings.TrimPrefix(text, "root@"))

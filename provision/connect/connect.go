@@ -278,7 +278,7 @@ func (r *Run) freePort(others []instance) int {
 		if slices.ContainsFunc(others, func(i instance) bool { return i.port(r.FirstPort) == port }) {
 			continue
 		}
-		if l, err := net.Listen("tcp", net.JoinHostPort("localhost", strconv.Itoa(port))); err == nil {
+		if l, err := net.Listen("tcp", ":"+strconv.Itoa(port)); err == nil { // on all addresses, as the exporter does
 			_ = l.Close() // it was only a test
 			return port
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -102,8 +103,15 @@ func TestAMistakeIsOneErrorBeforeAnyChange(t *testing.T) {
 			operation.ExitUnreachable, "the token was not sent"},
 		"address of the page": {func(r *Run) { r.PageAddress = "https://watch:9921" }, operation.ExitUsage, "--page-address"},
 		"address of messages": {func(r *Run) { r.Notify = []string{"ntfy.sh"} }, operation.ExitUsage, "ntfy://HOST/TOPIC"},
-		"name":                {func(r *Run) { r.Name = "../x" }, operation.ExitUsage, "--name"},
-		"no":                  {func(r *Run) { r.Confirm = func(string) (bool, error) { return false, nil } }, operation.ExitError, "not confirmed"},
+		"address as the node": {func(r *Run) { r.Node = "ntfy://127.0.0.1/topic" }, operation.ExitUsage, "belongs after --notify"},
+		"user in the node":    {func(r *Run) { r.Node = "admin@127.0.0.1" }, operation.ExitUsage, "it logs in as root"},
+		"Ctrl-C at a question": {func(r *Run) {
+			stop := make(chan struct{})
+			r.Stop = stop
+			r.Confirm = func(string) (bool, error) { close(stop); return false, nil }
+		}, operation.ExitInterrupted, "interrupted: nothing was changed"},
+		"name": {func(r *Run) { r.Name = "../x" }, operation.ExitUsage, "--name"},
+		"no":   {func(r *Run) { r.Confirm = func(string) (bool, error) { return false, nil } }, operation.ExitError, "not confirmed"},
 	} {
 		files := w.files("/")
 		w.password = rootPassword
@@ -150,6 +158,36 @@ func TestAMachineOrAClusterThatCannotBeSetUpIsRefused(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		wantSameFiles(t, w.files("/"), files)
+	}
+}
+
+func TestAUserThatCannotLogInIsRefusedBeforeAnyChange(t *testing.T) {
+	for setting, repair := range map[string]string{"--enable 0": "--enable 1", "--expire 1000": "--expire 0"} {
+		w := newWorld(t)
+		w.clusters[0].AddUser("monitor@pve", "")
+		w.pvesh("set /access/users/monitor@pve " + setting)
+		files := w.files("/")
+
+		_, err := w.try(w.newRun(w.host(1)), (*Run).Connect)
+		wantText(t, fmt.Sprint(err), "`pveum user modify monitor@pve "+repair+"`")
+		wantSameFiles(t, w.files("/"), files)
+		if strings.Contains(w.tokens(), "tokenid") {
+			t.Errorf("%s: the tokens are now %s", setting, w.tokens())
+		}
+
+		w.pvesh("set /access/users/monitor@pve " + repair)
+		w.connect(w.host(1))
+	}
+}
+
+func TestAPortThatIsInUseOnAnotherAddressIsNotChosen(t *testing.T) {
+	w := newWorld(t)
+	l, err := net.Listen("tcp", fmt.Sprintf("%s:%d", w.host(2), w.port))
+	must(t, err)
+	defer l.Close()
+
+	if port := w.newRun("").freePort(nil); port == w.port {
+		t.Errorf("the exporter listens on all addresses, and gets the port of %s", l.Addr())
 	}
 }
 

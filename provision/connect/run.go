@@ -62,6 +62,9 @@ func (r *Run) Remove(ctx context.Context) (int, error) { return r.exclusively(ct
 
 // exclusively calls do while no other run can start. The error has no secret.
 func (r *Run) exclusively(ctx context.Context, do func(context.Context) error) (int, error) {
+	if err := checkNode(r.Node); err != nil {
+		return r.fail(err)
+	}
 	r.Node = plainNode(r.Node)
 	if err := r.check(ctx); err != nil {
 		return r.fail(err)
@@ -124,6 +127,14 @@ func (r *Run) check(ctx context.Context) error {
 // fail returns the exit code for an error, and the error without secrets. err can be nil.
 func (r *Run) fail(err error) (int, error) {
 	code := engine.ExitCode(err, r.touched, isUnreachable)
+	select {
+	case <-r.Stop: // a question or a login that was interrupted fails with another error
+		if err != nil {
+			code = operation.ExitInterrupted
+		}
+	default:
+	}
+
 	switch {
 	case err == nil:
 		return code, nil

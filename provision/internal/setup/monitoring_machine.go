@@ -11,6 +11,10 @@ import (
 // PlanMachineToken plans the API user, and a new secret for a token that only the machine that runs quorate uses. If the token exists, it
 // is replaced, because a token policy can forbid a later expiry. The plan has no token after the run has created one.
 func PlanMachineToken(o *op.Op) ([]engine.Change, error) {
+	if refusal, err := planUnusableUser(o); refusal != nil || err != nil {
+		return refusal, err
+	}
+
 	acl, err := op.Read[[]proxmox.ACL](o, "", "/access/acl")
 	if err != nil {
 		return nil, err
@@ -52,6 +56,38 @@ func PlanMachineToken(o *op.Op) ([]engine.Change, error) {
 		return createToken(o, settings, expiry)
 	})
 	return append(changes, c), nil
+}
+
+// planUnusableUser returns a forbidden change if the API user is disabled or has expired. Proxmox VE creates a token for such a user, and
+// then rejects it.
+func planUnusableUser(o *op.Op) ([]engine.Change, error) {
+	type account struct {
+		ID     string   `json:"userid"`
+		Enable pve.Bool `json:"enable"`
+		Expire pve.Int  `json:"expire"` // seconds since 1970, 0: never
+	}
+	users, err := op.Read[[]account](o, "", "/access/users")
+	if err != nil {
+		return nil, err
+	}
+
+	id := o.Want().Monitoring.User
+	for _, u := range users {
+		var state, repair string
+		switch {
+		case u.ID != id:
+			continue
+		case u.Enable.Known && !u.Enable.V:
+			state, repair = "is disabled", "--enable 1"
+		case u.Expire.V != 0 && u.Expire.V < o.Clock.Now().Unix():
+			state, repair = "has expired on "+expiryDate(u.Expire.V), "--expire 0"
+		default:
+			continue
+		}
+		c := engine.Change{Path: "user/" + id, Text: "create an API token for the user " + id}
+		return []engine.Change{op.Forbidden(c, "that user "+state+": on a node, run `pveum user modify "+id+" "+repair+"`")}, nil
+	}
+	return nil, nil
 }
 
 // PlanMachineTokenRemoval plans to remove that token, and its user if quorate has created it and it has no other token.
