@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/internal/ui"
 )
@@ -21,11 +22,12 @@ import (
 type Terminal struct {
 	In  *os.File
 	Out io.Writer
-	// When Stop is closed, Confirm and Ask return an empty answer. In must not be read after that. Stop may be nil.
+	// When Stop is closed, Confirm and Ask return an empty answer, and an open Prompt fails. In must not be read after that. Stop may be nil.
 	Stop <-chan struct{}
 
-	mu    sync.Mutex
-	asked map[string]string
+	mu          sync.Mutex
+	asked       map[string]string
+	interrupted bool // Stop has ended a Prompt
 }
 
 // Confirm asks a question. Only "yes" counts as yes.
@@ -146,8 +148,12 @@ func (t *Terminal) Prompt(_ context.Context, text string) (string, error) {
 		return "", errors.New("no terminal to ask for this secret: use env: or file: in the cluster file")
 	}
 
+	if t.interrupted {
+		return "", operation.ErrInterrupted
+	}
+
 	fmt.Fprintf(t.Out, "%s: ", text)
-	secret, err := term.ReadPassword(int(t.In.Fd()))
+	secret, err := t.readSecret()
 	fmt.Fprintln(t.Out)
 	if err != nil {
 		return "", fmt.Errorf("read the secret from the terminal: %w", err)
@@ -157,6 +163,37 @@ func (t *Terminal) Prompt(_ context.Context, text string) (string, error) {
 	}
 	t.asked[text] = string(secret)
 	return t.asked[text], nil
+}
+
+// readSecret is readLine without the echo. If Stop was closed before, it still reads, because the cleanup of a command can need a login.
+func (t *Terminal) readSecret() ([]byte, error) {
+	fd := int(t.In.Fd())
+	select {
+	case <-t.Stop:
+		return term.ReadPassword(fd)
+	default:
+	}
+	withEcho, err := term.GetState(fd)
+	if err != nil {
+		return nil, err
+	}
+
+	type answer struct {
+		secret []byte
+		err    error
+	}
+	answered := make(chan answer, 1)
+	go func() {
+		secret, err := term.ReadPassword(fd)
+		answered <- answer{secret, err}
+	}()
+	select {
+	case a := <-answered:
+		return a.secret, a.err
+	case <-t.Stop:
+		t.interrupted = true
+		return nil, errors.Join(operation.ErrInterrupted, term.Restore(fd, withEcho))
+	}
 }
 
 // Answered returns what the user has typed at an earlier Prompt with this text, or "". It does not ask.
