@@ -76,7 +76,7 @@ func (r Report) summary() string {
 
 // advice returns a hint if the check has found nothing to read on the machine, and otherwise "".
 func (r Report) advice() string {
-	if n := r.count(); n[OK]+n[Failed]+n[Unknown] > 0 {
+	if n := r.count(); n[Absent] == 0 || n[OK]+n[Failed]+n[Unknown] > 0 {
 		return ""
 	}
 	return "This machine is not a cluster node. To monitor a cluster from here, run `quorate connect NODE`. " +

@@ -35,3 +35,10 @@ func TestAWarningIsShownButIsNoFault(t *testing.T) {
 		t.Errorf("got %q, OK is %t", got, r.OK())
 	}
 }
+
+func TestAReportWithOnlyAWarningHasNoAdviceForAMachineWithoutQuorate(t *testing.T) {
+	report := Report{Machine: "prometheus", Items: []Item{{Name: "rules", State: Warning, Found: "old", Repair: "replace them"}}}
+	if got := report.Text(); got != "warn rules  old\n            repair: replace them\nprometheus: 0 ok, 0 failed, 1 warning\n" {
+		t.Errorf("got:\n%s", got)
+	}
+}

@@ -147,7 +147,8 @@ func (s snapshot) compareCore() []check.Item {
 		return []check.Item{failed(name, "core alerts are loaded twice, from "+list(filesOfDoubles), "remove one copy from rule_files, and reload Prometheus")}
 	case s.core.isCopy && s.isCoreOlderThanExporters():
 		return []check.Item{warning(name, "core.yaml is older than the exporter"+namesAfter(", and lacks ", missing),
-			"replace it by core.yaml of the exporter's release, and reload Prometheus; if you have edited it, first read docs/upgrade.md")}
+			"replace it by core.yaml of the exporter's release, and reload Prometheus, as `quorate connect` does with a token; "+
+				"if you have edited it, first read docs/upgrade.md")}
 	case different == nil && missing == nil:
 		return []check.Item{good(name, found)}
 	case s.core.isCopy && different == nil:

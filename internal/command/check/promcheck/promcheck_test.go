@@ -196,8 +196,8 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 	},
 		"failed targets: down: .*set `scheme: https`",
 		"failed targets: down: .*remove `scheme: https`",
-		"failed targets: down: .*401.*set basic_auth",
-		"failed targets: down: .*x509.*set tls_config",
+		"failed targets: down: .*401.*set basic_auth.*/etc/quorate/NAME/password",
+		"failed targets: down: .*x509.*set tls_config.*/etc/quorate/NAME/page-ca.pem",
 		"unknown nodes: no target reports",
 		"failed rules: from an older or newer version",
 		"failed Alertmanager: .* refuses the connection")

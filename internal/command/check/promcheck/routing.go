@@ -214,7 +214,7 @@ func (c routing) checkReceivers(example routing, samples []amroute.Labels) (item
 	const (
 		name   = "receivers"
 		repair = "enter your own service in alertmanager.yml, or route these alerts to it, and reload Alertmanager; " +
-			"for a pager, run `quorate pager install --notify ADDRESS`"
+			"after `quorate connect`, repeat it with --notify ADDRESS; for a pager, run `quorate pager install --notify ADDRESS`"
 	)
 
 	var used, empty, placeholders []string

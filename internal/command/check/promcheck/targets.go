@@ -296,11 +296,13 @@ func scrapeRepair(lastError string) string {
 	case has("unable to read"):
 		return "create that file, and let the user of Prometheus read it"
 	case has("status 401"), has("status 403"):
-		return "set basic_auth in the job: the user admin, and the password in /etc/pve/priv/quorate-password of a node"
+		return "set basic_auth in the job: the user admin, and the password in /etc/pve/priv/quorate-password of a node; " +
+			"after `quorate connect`, it is in /etc/quorate/NAME/password"
 	case has("HTTP response to HTTPS"):
-		return "remove `scheme: https` from the job, or turn on TLS with `quorate setup --secure`"
+		return "remove `scheme: https` from the job, or turn on TLS with `quorate setup --secure`; with a token, `quorate connect NODE` does that"
 	case has("x509:"), has("tls:"):
-		return "set tls_config in the job: a new copy of /etc/quorate/secure/ca.pem as ca_file, and `server_name: quorate-exporter`"
+		return "set tls_config in the job: a new copy of /etc/quorate/secure/ca.pem as ca_file, and `server_name: quorate-exporter`; " +
+			"after `quorate connect`, that CA is /etc/quorate/NAME/page-ca.pem"
 	case has("status 400"):
 		return "if the exporter has TLS, set `scheme: https` and tls_config in the job; otherwise correct its params"
 	case has("status 404"):
