@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"os/signal"
 	"runtime"
@@ -116,6 +117,7 @@ func (f *connectFlags) run(stdout, stderr io.Writer, log *promslog.Config) (int,
 		Program:     program,
 		FirstPort:   nodes.ExporterPort,
 		LogIn:       sshLogin(terminal, redact, logger, f.acceptHostKeys),
+		LookupHost:  net.DefaultResolver.LookupHost,
 		ConfirmKeys: terminal.HostKeys(false),
 		Stop:        stop.Done(),
 		Out:         stdout,

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/url"
 	"slices"
@@ -51,10 +52,12 @@ func (r *Run) logIn(ctx context.Context, node string) (pve.API, error) {
 		text := "the SSH host key is not known, and there is no terminal to ask. Check it, and add --accept-new-host-keys:\n"
 		return nil, &accessError{text + nodes.KeyTable(unknown.Keys), err}
 	}
-	switch _, isLost := errors.AsType[*nodes.LostError](err); {
+	_, isLost := errors.AsType[*nodes.LostError](err)
+	_, hasFailed := errors.AsType[*nodes.CommandError](err)
+	switch {
 	case isLost:
 		return nil, &accessError{err.Error() + ": check the name, and that the node is on" + withoutSSH, err}
-	case err != nil && !nodes.Unreachable(err) && ctx.Err() == nil:
+	case hasFailed, errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%s is no node of Proxmox VE, or pve-cluster does not run there: %w", node, err)
 	case err != nil:
 		return nil, err

@@ -36,8 +36,8 @@ type target struct {
 }
 
 func (r *Run) connect(ctx context.Context) error {
-	if err := stack.CheckFlags(r.Notify, r.Heartbeat); err != nil {
-		return usage(err.Error())
+	if err := r.checkAddresses(ctx); err != nil {
+		return err
 	}
 	if err := checkPageAddress(r.PageAddress); err != nil {
 		return err

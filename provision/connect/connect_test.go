@@ -101,10 +101,13 @@ func TestAMistakeIsOneErrorBeforeAnyChange(t *testing.T) {
 			"add --fingerprint " + w.clusters[0].Node(1).Fingerprint()},
 		"other certificate": {func(r *Run) { r.ReadToken, r.Fingerprint = neverSent, w.clusters[0].Node(2).Fingerprint() },
 			operation.ExitUnreachable, "the token was not sent"},
-		"address of the page": {func(r *Run) { r.PageAddress = "https://watch:9921" }, operation.ExitUsage, "--page-address"},
-		"address of messages": {func(r *Run) { r.Notify = []string{"ntfy.sh"} }, operation.ExitUsage, "ntfy://HOST/TOPIC"},
-		"address as the node": {func(r *Run) { r.Node = "ntfy://127.0.0.1/topic" }, operation.ExitUsage, "belongs after --notify"},
-		"user in the node":    {func(r *Run) { r.Node = "admin@127.0.0.1" }, operation.ExitUsage, "it logs in as root"},
+		"address of the page":   {func(r *Run) { r.PageAddress = "https://watch:9921" }, operation.ExitUsage, "--page-address"},
+		"address of messages":   {func(r *Run) { r.Notify = []string{"ntfy.sh"} }, operation.ExitUsage, "ntfy://HOST/TOPIC"},
+		"address as the node":   {func(r *Run) { r.Node = "ntfy://127.0.0.1/topic" }, operation.ExitUsage, "belongs after --notify"},
+		"user in the node":      {func(r *Run) { r.Node = "admin@127.0.0.1" }, operation.ExitUsage, "it logs in as root"},
+		"topic of the manual":   {func(r *Run) { r.Notify = []string{"ntfy://ntfy.example/TOPIC"} }, operation.ExitUsage, "replace TOPIC"},
+		"host of messages":      {func(r *Run) { r.Notify, r.Prometheus = []string{"ntfy://typo.example/a"}, "" }, operation.ExitUsage, "does not find typo.example"},
+		"host of the heartbeat": {func(r *Run) { r.Heartbeat, r.Prometheus = "https://typo.example/0000-1111", "" }, operation.ExitUsage, "does not find typo.example"},
 		"Ctrl-C at a question": {func(r *Run) {
 			stop := make(chan struct{})
 			r.Stop = stop
@@ -178,6 +181,36 @@ func TestAUserThatCannotLogInIsRefusedBeforeAnyChange(t *testing.T) {
 		w.pvesh("set /access/users/monitor@pve " + repair)
 		w.connect(w.host(1))
 	}
+}
+
+func TestARefusedHostKeyIsNoFaultOfTheNode(t *testing.T) {
+	w := newWorld(t)
+	refusal := errors.New("the SSH host keys were not confirmed")
+	r := w.newRun(w.host(1))
+	r.LogIn = func(_ context.Context, node string) (*nodes.Fleet, error) {
+		return nodes.NewFleet(nodes.FleetConfig{
+			Hosts:   []nodes.Host{{Name: node, SSH: w.clusters[0].Node(1).SSHAddr()}},
+			Via:     nodes.ViaSSH,
+			SSH:     nodes.SSHConfig{User: "root", Password: rootPassword, KnownHosts: []string{w.Path("/known_hosts")}},
+			Confirm: func([]nodes.HostKey) error { return refusal },
+		})
+	}
+	if _, err := w.try(r, (*Run).Connect); fmt.Sprint(err) != refusal.Error() {
+		t.Errorf("got %v, want only %q", err, refusal)
+	}
+}
+
+func TestAProgramThatEndsAtCtrlCIsNoFaultToCorrect(t *testing.T) {
+	w := newWorld(t)
+	stop := make(chan struct{})
+	w.OnUnit = func(string, string) error {
+		close(stop)
+		return errors.New("signal: interrupt")
+	}
+	r := w.newRun(w.host(1))
+	r.Stop = stop
+	_, err := w.try(r, (*Run).Connect)
+	wantText(t, fmt.Sprint(err), "interrupted: run the same command again")
 }
 
 func TestAPortThatIsInUseOnAnotherAddressIsNotChosen(t *testing.T) {

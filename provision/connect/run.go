@@ -42,6 +42,7 @@ type Run struct {
 	LogIn func(ctx context.Context, node string) (*nodes.Fleet, error)
 	// ReadToken returns the user's token as ID=SECRET. If it is set, the Run uses no SSH.
 	ReadToken   func(context.Context) (string, error)
+	LookupHost  func(ctx context.Context, host string) ([]string, error) // for the addresses of messages
 	ConfirmKeys func([]nodes.HostKey) error
 	Confirm     func(question string) (bool, error) // nil: the plan needs no confirmation
 	Stop        <-chan struct{}                     // closing it ends the run after the current change; can be nil
@@ -127,12 +128,8 @@ func (r *Run) check(ctx context.Context) error {
 // fail returns the exit code for an error, and the error without secrets. err can be nil.
 func (r *Run) fail(err error) (int, error) {
 	code := engine.ExitCode(err, r.touched, isUnreachable)
-	select {
-	case <-r.Stop: // a question or a login that was interrupted fails with another error
-		if err != nil {
-			code = operation.ExitInterrupted
-		}
-	default:
+	if err != nil && r.isStopped() { // a question or a login that was interrupted fails with another error
+		code = operation.ExitInterrupted
 	}
 
 	switch {
@@ -142,6 +139,15 @@ func (r *Run) fail(err error) (int, error) {
 		return code, errors.New("interrupted: nothing was changed")
 	}
 	return code, errors.New(r.Redact.Clean(err.Error()))
+}
+
+func (r *Run) isStopped() bool {
+	select {
+	case <-r.Stop:
+		return true
+	default:
+		return false
+	}
 }
 
 // println writes a line of the result. The program that reads the output may have closed the pipe, so errors are ignored.
@@ -198,6 +204,8 @@ func (r *Run) apply(ctx context.Context, plan *engine.Plan, steps []engine.Step)
 	switch {
 	case err == nil, !result.Touched:
 		return err
+	case r.isStopped(): // Ctrl-C also ends the program of the current change, such as apt-get
+		return operation.ErrInterrupted
 	case len(result.Failed) > 0: // the errors are on the screen already
 		return errors.New("the run stopped in the step " + result.Failed[0].Step + "\nnext: correct the cause and " + next)
 	}

@@ -191,6 +191,9 @@ func (w *world) newRun(node string) *Run {
 	return &Run{
 		Request: Request{Node: node, Prometheus: "http://127.0.0.1:1"},
 		Machine: w.Machine, Program: w.program, FirstPort: w.port, LogIn: w.logIn, Redact: &ui.Redactor{},
+		LookupHost: func(_ context.Context, host string) ([]string, error) {
+			return nil, &net.DNSError{Name: host, IsNotFound: true}
+		},
 		ConfirmKeys: func(keys []nodes.HostKey) error { return &nodes.UnknownHostsError{Keys: keys} },
 	}
 }

@@ -1,0 +1,59 @@
+package connect
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/provision/connect/stack"
+)
+
+// checkAddresses returns an error for the mistakes in --notify and --heartbeat that show without a message.
+func (r *Run) checkAddresses(ctx context.Context) error {
+	if err := stack.CheckFlags(r.Notify, r.Heartbeat); err != nil {
+		return usage(err.Error())
+	}
+	all, err := relay.Addresses(r.Notify, "", textfile.ReadText)
+	if err != nil {
+		return err
+	}
+
+	for _, a := range append(all, relay.Address{URL: r.Heartbeat}) {
+		u, err := url.Parse(a.URL)
+		if err != nil {
+			continue // an e-mail address need not be a URL
+		}
+		if u.Scheme == "ntfy" && u.Path == "/TOPIC" {
+			return usage("--notify: replace TOPIC by a name that others cannot guess, because all who know it can read the messages")
+		}
+
+		// In the address of a chat, a token can have the place of the host.
+		switch u.Scheme {
+		case "ntfy", "smtp", "https", "http":
+			if r.isUnknownHost(ctx, u.Hostname()) {
+				return usage("this machine does not find " + u.Hostname() + " in DNS: correct the address after --notify or --heartbeat")
+			}
+		}
+	}
+	return nil
+}
+
+// isUnknownHost reports whether the Alertmanager of this machine certainly cannot resolve a name.
+func (r *Run) isUnknownHost(ctx context.Context, host string) bool {
+	if r.Prometheus != "" {
+		return false // another machine sends the messages
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+
+	_, err := r.LookupHost(ctx, host)
+	failure, is := errors.AsType[*net.DNSError](err)
+	if err != nil {
+		r.Machine.Log.Debug("the host of an address is not resolved", "err", err)
+	}
+	return is && failure.IsNotFound
+}
