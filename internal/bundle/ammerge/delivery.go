@@ -14,6 +14,9 @@ import (
 )
 
 const (
+	// CriticalReceiver is the receiver for the critical alerts of a Delivery.
+	CriticalReceiver = receiverPrefix + "critical"
+	receiverPrefix   = "quorate-"
 	// HeartbeatReceiver is the receiver for the heartbeat of a Delivery.
 	HeartbeatReceiver = "quorate-heartbeat"
 	// HeartbeatLabel has the value HeartbeatSender in that heartbeat, because the user can have an alert of the same name.
@@ -73,7 +76,7 @@ func (d *Delivery) entries(theirs config, loaded []alert) (e entries, err error)
 			continue
 		}
 
-		name := "quorate-" + severity
+		name := receiverPrefix + severity
 		route := severityRoute(name, severity, loaded)
 		copyTimes(route, example.route.Find(alert{"severity": severity})[0])
 		if b.isCritical {

@@ -12,14 +12,11 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -244,28 +241,4 @@ func (s *Stack) planShowing(text []byte) ([]engine.Change, error) {
 		}
 		return s.updateJournal(func(j *journal) { j.Readable = nil })
 	})}, nil
-}
-
-// heartbeatLife is how long Alertmanager keeps an alert after Prometheus has stopped sending it, with a margin.
-const heartbeatLife = 5 * time.Minute
-
-// planEndOfHeartbeat silences the heartbeat before its route goes. The user's own routes would send it as an alert.
-func (s *Stack) planEndOfHeartbeat(old []byte) []engine.Change {
-	if s.hasHeartbeat() || s.alertmanager.url == "" || !bytes.Contains(yamledit.Blocks(old), []byte(ammerge.HeartbeatReceiver)) {
-		return nil
-	}
-	return []engine.Change{machine.Change("heartbeat", "silence the last heartbeat", func(ctx context.Context) error {
-		now := s.m.Clock.Now()
-		_, err := client.Direct("", s.alertmanager.url).AddSilence(ctx, client.NewSilence{
-			Selector: client.Selector{Alert: pager.HeartbeatAlert, Labels: map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender}},
-			Begins:   now,
-			Ends:     now.Add(heartbeatLife),
-			By:       yamledit.ByConnect,
-			Comment:  "The heartbeat was removed.",
-		})
-		if err != nil {
-			s.m.Log.Debug("the heartbeat is not silenced, so it can cause one message", "err", err)
-		}
-		return nil
-	})}
 }

@@ -123,6 +123,12 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	got.await(t, "/topic urgent", "Test alert of Quorate", link)
 	got.await(t, "mail CRITICAL", "Test alert of Quorate", link)
 
+	tests := must(client.Direct("", "http://"+d.address(alertmanager)).Alerts(t.Context(), `alertname="PagerTest"`))
+	if len(tests) != 1 || !tests[0].IsSuppressed() {
+		t.Errorf("the end of the test alert will be a second message: %v", tests)
+	}
+	d.wantSilenced(false, map[string]string{"alertname": "PagerTest", "cluster": "pve", "test": "1"})
+
 	quorum.Store(0)
 	got.await(t, "/beat")
 	got.await(t, "/topic urgent", "No node that answers has quorum", link)

@@ -40,6 +40,7 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 	lacksReceivers := s.alertmanager.owner == elsewhere && len(s.want.Addresses) > 0
 	needsLogin := s.prometheus.url == "" || s.alertmanager.owner == theirs && s.alertmanager.url == ""
 	if s.prometheus.owner == elsewhere || lacksReceivers || needsLogin {
+		s.endSilences(ctx)
 		address := cmp.Or(client.WithoutLogin(s.prometheus.url), "https://USER:PASSWORD@HOST:PORT")
 		_, err := fmt.Fprintf(out, "%sNo test message was sent. To send one, run `quorate check --prometheus %s --test-alert`.\n", text, address)
 		return err
@@ -50,6 +51,7 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 	if err := s.awaitScrape(ctx, p, show); err != nil {
 		return fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)
 	}
+	s.endSilences(ctx) // only now, because Alertmanager may have just started
 	if !sendTest {
 		_, err := io.WriteString(out, text+"Prometheus scrapes the exporter.\n")
 		return err
@@ -60,6 +62,9 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 		return err
 	}
 	results, isProven := s.describe(report)
+	if isProven {
+		s.silenceSentTests(ctx)
+	}
 	if _, err := io.WriteString(out, s.settings.Redact.Clean(text+results)); err != nil || isProven {
 		return err
 	}

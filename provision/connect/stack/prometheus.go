@@ -75,6 +75,9 @@ func (s *Stack) planPrometheus(ctx context.Context) ([]engine.Change, error) {
 	}
 
 	changes = slices.Concat(writes, edit, undo, flag, changes)
+	if s.settings.Remove && hasWrites(changes) {
+		changes = append(s.planEndOfAlerts(), changes...)
+	}
 	load, err := s.planLoad(ctx, svc, merged.Text, hasWrites(changes), hasWrites(flag))
 	if err != nil {
 		return nil, err
