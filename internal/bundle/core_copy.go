@@ -70,7 +70,7 @@ func (f PrometheusFile) MergeCore(exporters []TokenExporter, ruleFiles []string)
 		targets = append(targets, Job{Static: []TargetGroup{group}})
 	}
 	for _, rest := range replaced {
-		if hasOtherTargets(rest) {
+		if hasTargets(rest) {
 			jobs.Content = append(jobs.Content, rest)
 		}
 	}
@@ -161,8 +161,11 @@ func (e TokenExporter) takeTarget(job *yaml.Node) (taken TargetGroup, err error)
 
 func isDiscovery(key *yaml.Node) bool { return strings.HasSuffix(key.Value, "_sd_configs") }
 
-func hasOtherTargets(job *yaml.Node) bool {
-	return len(yamledit.Items(job, "static_configs")) > 0 || len(withoutDiscovery(job).Content) < len(job.Content)
+// hasTargets reports whether a job, or an entry of alertmanagers, has a target or a service discovery. The sample configuration of
+// Prometheus has an entry whose only target is commented out.
+func hasTargets(entry *yaml.Node) bool {
+	isFilled := func(group *yaml.Node) bool { return len(yamledit.Items(group, "targets")) > 0 }
+	return slices.ContainsFunc(yamledit.Items(entry, "static_configs"), isFilled) || len(withoutDiscovery(entry).Content) < len(entry.Content)
 }
 
 // withoutDiscovery returns a copy of a job without its service discovery.
@@ -207,7 +210,7 @@ func (f PrometheusFile) ruleBlocks(root *yaml.Node, files []string) []yamledit.B
 
 // alertmanagerBlocks returns the block for f.Alertmanager, unless the user's file has an Alertmanager.
 func (f PrometheusFile) alertmanagerBlocks(root *yaml.Node) []yamledit.Block {
-	if f.Alertmanager == "" || len(yamledit.Items(root, "alerting", "alertmanagers")) > 0 {
+	if f.Alertmanager == "" || slices.ContainsFunc(yamledit.Items(root, "alerting", "alertmanagers"), hasTargets) {
 		return nil
 	}
 	items := fmt.Sprintf("- static_configs: [{targets: [%q]}]\n", f.Alertmanager)

@@ -116,6 +116,35 @@ func TestARemovalRestoresFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+// The sample in the archive of Prometheus has such an entry.
+func TestAnEntryWithoutATargetIsNoAlertmanager(t *testing.T) {
+	testkit.Slow(t)
+	for _, otherJob := range []string{"", pveExporterJob} {
+		d := newDebian(t).withTools()
+		d.installTheirs(prometheus, strings.Replace(theirPrometheus, " ['ALERTMANAGER']", "\n      # - alertmanager:9093", 1)+otherJob)
+		before := d.read(prometheusYML)
+
+		d.connect(d.cluster("pve", 9921, topic))
+		wantText(t, d.read(prometheusYML), d.address(alertmanager))
+		d.wantValid()
+
+		d.remove("pve", 9921)
+		if have := d.read(prometheusYML); have != before {
+			t.Errorf("have\n%s\nwant\n%s", have, before)
+		}
+	}
+}
+
+func TestAPrometheusInAgentModeGetsNoRules(t *testing.T) {
+	for _, args := range []string{"--agent", "--enable-feature=agent", "--enable-feature\x00exemplar-storage,agent"} {
+		d := newDebian(t)
+		d.installTheirs(prometheus, "scrape_configs: []\n")
+		cmdline := "/proc/" + pidOf(prometheus) + "/cmdline"
+		d.write(cmdline, d.read(cmdline)+args+"\x00")
+		d.wantRefusal(d.cluster("pve", 9921, topic), "give the URL of your Prometheus with --prometheus")
+	}
+}
+
 func TestLaterEditsOfTheUserAreNeverLost(t *testing.T) {
 	d := newDebian(t)
 	d.installTheirs(prometheus, theirPrometheus)

@@ -197,11 +197,19 @@ func (s *Stack) readProcess(ctx context.Context, p program, unit string) (servic
 		dir, _ := os.Readlink(s.m.Path(proc + "/cwd")) // without it, the file is not found
 		svc.config = path.Join("/", dir, svc.config)
 	}
-	if !slices.Contains(p.names, path.Base(svc.binary)) || group == "" || !s.m.Exists(svc.config) {
+	if svc.isAgent() || !slices.Contains(p.names, path.Base(svc.binary)) || group == "" || !s.m.Exists(svc.config) {
 		s.m.Log.Debug("the unit has no configuration that can be edited", "unit", unit, "program", svc.binary, "group", group)
 		return unmanaged(p), nil
 	}
 	return svc, nil
+}
+
+// agentFlag matches the arguments for the agent mode of Prometheus 3, and of Prometheus 2.
+var agentFlag = regexp.MustCompile(` --(agent|enable-feature[= ](\S*,)?agent)[ ,]`)
+
+// isAgent reports whether a Prometheus only forwards its metrics. It would not start with rules in its configuration.
+func (svc service) isAgent() bool {
+	return agentFlag.MatchString(" " + strings.Join(svc.args, " ") + " ")
 }
 
 var effectiveGroup = regexp.MustCompile(`(?m)^Gid:\s+\d+\s+(\d+)`)
