@@ -81,6 +81,17 @@ func (s *Stack) addresses() []relay.Address {
 	return relay.ParseInstalled(strings.Join(s.want.Addresses, "\n"))
 }
 
+// lostAddresses returns the stored addresses for messages that the run replaces.
+func (s *Stack) lostAddresses() (lost []relay.Address) {
+	wanted := s.addresses()
+	for _, a := range relay.ParseInstalled(strings.Join(s.stored.Addresses, "\n")) {
+		if isForMessages(a) && !slices.ContainsFunc(wanted, a.Same) {
+			lost = append(lost, a)
+		}
+	}
+	return lost
+}
+
 // kindsOf returns the services of the addresses, each once, as people call them.
 func kindsOf(all []relay.Address) (kinds []string) {
 	for _, a := range all {

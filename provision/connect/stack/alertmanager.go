@@ -99,9 +99,16 @@ func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Chang
 		return nil, nil
 	}
 	svc := s.alertmanager
+	if lost := s.lostAddresses(); lost != nil {
+		notes = append(notes, machine.Note(svc.config, "--notify replaces the addresses of all clusters, so an earlier one for "+
+			strings.Join(kindsOf(lost), ", ")+" is removed: to keep it, give it again"))
+	}
 	if svc.owner == ours {
 		for _, warning := range merged.Warnings {
 			notes = append(notes, machine.Note(svc.config, warning))
+		}
+		if s.dropsOwnAlerts(merged.Text) {
+			notes = append(notes, machine.Note(svc.config, "the alerts of your own rules are not sent: give the receiver default in "+svc.config+" an address"))
 		}
 	}
 
@@ -110,6 +117,13 @@ func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Chang
 		notes = append(notes, machine.Note(svc.config, "Prometheus also sends alerts to another machine: give its Alertmanager the same entries"))
 	}
 	return notes, err
+}
+
+// dropsOwnAlerts reports whether Prometheus has rules of the user, while our Alertmanager has nothing but our blocks.
+func (s *Stack) dropsOwnAlerts(text []byte) bool {
+	loaded, _ := s.readLoaded()              // the step for Prometheus reports the error
+	theirs, _ := s.restoreAlertmanager(text) // fails only for a file that the user has edited
+	return len(loaded.OwnRules) > 0 && bytes.Equal(theirs, s.firstConfig(s.alertmanager))
 }
 
 // noteBundleBlocks remembers whether our blocks will replace those of a bundle.

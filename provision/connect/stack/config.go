@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -109,10 +110,31 @@ func withTemporaryFiles(texts [][]byte, use func(files []string) error) error {
 	return use(files)
 }
 
-// secretValue matches the rest of a line from the first value that can be a secret.
-var secretValue = regexp.MustCompile(`((?:password|secret|credentials|token|url|key)["']?: +)\S.*`)
+var (
+	// secretKey matches a key whose value can be a secret.
+	secretKey = regexp.MustCompile(`\w*(password|secret|credentials|token|url|key|username|_headers?)["']?:\s`)
+	// margin matches the indentation of a line, also in a difference, and in a job that is commented out.
+	margin = regexp.MustCompile(`^[-+]?(# replaced by quorate:)? *`)
+)
 
-func withoutSecrets(text string) string { return secretValue.ReplaceAllString(text, "$1***") }
+// withoutSecrets hides all from the first secret value of a line to its end, and the lines in which that value continues.
+func withoutSecrets(text string) string {
+	var shown strings.Builder
+	keyColumn := math.MaxInt
+	for line := range strings.Lines(text) {
+		if isContinued := len(margin.FindString(line)) > keyColumn; isContinued {
+			continue
+		}
+
+		keyColumn = math.MaxInt
+		if key := secretKey.FindStringIndex(line); key != nil {
+			keyColumn = key[0]
+			line = line[:key[1]-1] + " ***\n"
+		}
+		shown.WriteString(line)
+	}
+	return shown.String()
+}
 
 // differences returns the changed lines of a file, for a plan.
 func (s *Stack) differences(ctx context.Context, old, text []byte) (lines []engine.Impact, err error) {
@@ -123,8 +145,8 @@ func (s *Stack) differences(ctx context.Context, old, text []byte) (lines []engi
 		if !found {
 			return err
 		}
-		for line := range strings.Lines("@@" + parts) {
-			lines = append(lines, engine.Impact{Text: withoutSecrets(strings.TrimRight(line, "\r\n"))})
+		for line := range strings.Lines(withoutSecrets("@@" + parts)) {
+			lines = append(lines, engine.Impact{Text: strings.TrimRight(line, "\r\n")})
 		}
 		return nil
 	})

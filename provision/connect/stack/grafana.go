@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -46,7 +47,8 @@ func (s *Stack) planGrafana(ctx context.Context) ([]engine.Change, error) {
 		notes = append(notes, machine.Note(grafanaUnit, "these dashboards replace those of Quorate that you have imported; first save an edited one as a copy"))
 	}
 	if hasWrites(undo) {
-		notes = append(notes, machine.Note(grafanaUnit, "Grafana keeps the data sources Quorate Prometheus and Quorate Alertmanager"))
+		notes = append(notes, machine.Note(grafanaUnit, "Grafana keeps the data sources Quorate Prometheus and Quorate Alertmanager: "+
+			"delete them there, unless your own dashboards use them"))
 	}
 	if !slices.ContainsFunc(writes, isProvisioning) && !hasWrites(undo) && !s.m.IsMarked(grafanaUnit) {
 		return slices.Concat(writes, undo, notes), nil
@@ -88,7 +90,9 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 	provisioning, err := setup.Provisioning()
 	for _, f := range provisioning {
 		file := path.Join(path.Dir(f.Path), "quorate-connect.yaml")
-		files = append(files, machine.File{Path: file, Data: f.Data, Mode: 0o644, Marks: []string{grafanaUnit}})
+		// A data source outlasts its file, and Grafana refuses to delete one that is not editable.
+		text := bytes.ReplaceAll(f.Data, []byte("    access: proxy\n"), []byte("    access: proxy\n    editable: true\n"))
+		files = append(files, machine.File{Path: file, Data: text, Mode: 0o644, Marks: []string{grafanaUnit}})
 	}
 	return files, nil, err
 }

@@ -82,6 +82,24 @@ func TestALaterRunKeepsTheAddressesThatItDoesNotReplace(t *testing.T) {
 	wantNoText(t, strings.ToLower(d.read(alertmanagerYML)+d.read(prometheusYML)), "heartbeat")
 }
 
+func TestThePlanNamesAnAddressThatGoes(t *testing.T) {
+	d := newDebian(t)
+	const note = "an earlier one for ntfy is removed"
+	d.connect(d.cluster("pve", 9921, topic))
+	wantNoText(t, d.connect(d.cluster("pve", 9921, topic, "ntfy://ntfy.example/more")), note)
+	wantText(t, d.connect(d.cluster("lab", 9931, "ntfy://ntfy.example/lab")), note)
+}
+
+func TestThePlanSaysThatANewAlertmanagerSendsNoAlertOfTheUser(t *testing.T) {
+	d := newDebian(t)
+	const note = "the alerts of your own rules are not sent"
+	d.installTheirs(prometheus, withOwnRules(d, theirPrometheus))
+	wantText(t, d.connect(d.cluster("pve", 9921, topic)), note)
+
+	d.edit(alertmanagerYML, "- name: default\n", "- name: default\n    webhook_configs: [{url: 'https://chat.example/a'}]\n")
+	wantNoText(t, d.connect(d.cluster("pve", 9921, "ntfy://ntfy.example/other")), note)
+}
+
 func TestEachClusterHasItsJobAndItsLink(t *testing.T) {
 	d := newDebian(t)
 	d.connect(d.cluster("pve", 9921, topic))
@@ -231,6 +249,27 @@ func TestOurReceiversUseTheProxyOfTheUserButNotTheirLogin(t *testing.T) {
 	}
 }
 
+func TestThePlanHidesSecretsInFurtherLinesAndInUserNames(t *testing.T) {
+	d := newDebian(t)
+	d.installTheirs(prometheus, theirPrometheus+`  - job_name: old
+    basic_auth:
+      password: >-
+        SECRET1
+    static_configs: [{targets: ['localhost:9921']}]
+`)
+	d.installTheirs(alertmanager, `global:
+  http_config:
+    proxy_url: http://proxy:3128
+    proxy_connect_header:
+      Proxy-Authorization:
+        - Basic SECRET2
+`+theirAlertmanager)
+
+	plans := d.connect(d.cluster("pve", 9921, d.notifyFile("ntfy://tk_SECRET3@ntfy.example/topic"))) + d.remove("pve", 9921)
+	wantNoText(t, plans, "SECRET")
+	wantText(t, plans, "proxy_connect_header: ***", "+  - name: quorate-warning", "title: '{{")
+}
+
 func TestGrafanaGetsTheDashboardsBesideItsOwn(t *testing.T) {
 	d := newDebian(t)
 	d.installTheirs(prometheus, theirPrometheus)
@@ -242,6 +281,9 @@ func TestGrafanaGetsTheDashboardsBesideItsOwn(t *testing.T) {
 	wantText(t, d.connect(d.cluster("pve", 9921)), "restart grafana-server")
 	source := d.read("/etc/grafana/provisioning/datasources/quorate-connect.yaml")
 	wantText(t, source, "url: http://"+d.address(prometheus), "uid: quorate-connect-prometheus", "isDefault: false")
+	if n := strings.Count(source, "    editable: true\n"); n != 2 {
+		t.Errorf("%d of 2 data sources can be deleted after a removal:\n%s", n, source)
+	}
 	wantText(t, d.read("/etc/grafana/provisioning/dashboards/quorate-connect.yaml"), "path: "+d.Path("/usr/local/share/quorate/dashboards"))
 	wantText(t, d.read("/usr/local/share/quorate/dashboards/quorate-cluster.json"), `"value": "quorate-connect-prometheus"`)
 
