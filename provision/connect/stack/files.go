@@ -32,7 +32,8 @@ func (s *Stack) planWrites(step string, files []machine.File) ([]engine.Change, 
 			continue
 		}
 
-		isTheirs := old != nil && !j.hasWritten(f.Path, old)
+		// A pattern such as rules/* would load the copy of an unedited core too. The journal has its text for a removal.
+		isTheirs := old != nil && !j.hasWritten(f.Path, old) && !isReleasedCore(old)
 		c := machine.Change(f.Path, "write "+f.Path, func(context.Context) error { return s.writeOwned(step, f, old, isTheirs) })
 		switch {
 		case old == nil:

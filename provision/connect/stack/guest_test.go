@@ -248,6 +248,20 @@ func TestAnInstallationByHandIsTakenOverAndGivenBack(t *testing.T) {
 	d.wantFiles(before)
 }
 
+func TestAPatternForAllFilesLoadsNoCopyOfTheOldCore(t *testing.T) {
+	d := newDebian(t)
+	installByHand(d)
+	d.edit(prometheusYML, "- core.yaml", "- core.*")
+	before := d.files()
+
+	d.connect(d.cluster("pve", 9921))
+	if d.Exists(coreYAML+".before-quorate") || d.read(coreYAML) != shippedCore() {
+		t.Error("Prometheus still loads the old core")
+	}
+	d.remove("pve", 9921)
+	d.wantFiles(before)
+}
+
 func TestBesidePVEExporterOurMetricsAreRenamed(t *testing.T) {
 	testkit.Slow(t)
 	for _, isAddedLater := range []bool{false, true} {
