@@ -87,12 +87,15 @@ func (s *Stack) describe(report check.Report) (text string, isProven bool) {
 	getsNoTest := func(a relay.Address) bool { return a.IsHeartbeat() || a.For == pager.DayReceiver }
 	kinds := kindsOf(slices.DeleteFunc(s.addresses(), getsNoTest))
 
-	var problems []check.Item
+	var passed, problems []check.Item
 	isProven = true
 	for _, item := range report.Items {
 		// Alertmanager sends to ntfy with its integration for Discord, and the checks know only that name.
 		if slices.Contains(kinds, "ntfy") && !slices.Contains(kinds, "discord") {
 			item.Found = strings.ReplaceAll(item.Found, "discord", "ntfy")
+		}
+		if item.State == check.OK {
+			passed = append(passed, item)
 		}
 
 		switch {
@@ -112,7 +115,7 @@ func (s *Stack) describe(report check.Report) (text string, isProven bool) {
 	}
 
 	if problems != nil {
-		text += check.Overview([]check.Report{{Machine: report.Machine, Items: problems}}, false)
+		text += check.Overview([]check.Report{{Machine: report.Machine, Items: append(passed, problems...)}}, false)
 	}
 	if !isProven && s.alertmanager.unit != "" {
 		text += "`journalctl -e -u " + s.alertmanager.unit + "` shows the log of Alertmanager.\n"
