@@ -18,6 +18,7 @@ type Loaded struct {
 	CoreFile    string // a copy of core.yaml, or ""
 	FullSetFile string // a file of the full set that belongs to no bundle, or ""
 	OwnRules    []userrules.Rule
+	patterns    []string // of rule_files
 
 	// Beside has the scraped exporters that share metric names with an exporter that has only a token.
 	Beside []rulegen.Exporter
@@ -46,13 +47,22 @@ func (f PrometheusFile) Loaded() (l Loaded, err error) {
 	if err != nil {
 		whole = theirs // a damaged block is replaced
 	}
-	for _, pattern := range f.patterns(whole, "rule_files") {
+	l.patterns = f.patterns(whole, "rule_files")
+	for _, pattern := range l.patterns {
 		for _, file := range filesOf(pattern) {
 			l.addRuleFile(file)
 		}
 	}
 	l.OwnRules, _ = userrules.ReadFiles(f.Text, f.Dir, l.BundleDir) // a merge names the files that cannot be read
 	return l, nil
+}
+
+// WouldLoadBackupOf reports whether a pattern, such as rules/*, also matches the copy that is kept of a replaced file.
+func (l Loaded) WouldLoadBackupOf(file string) bool {
+	return slices.ContainsFunc(l.patterns, func(pattern string) bool {
+		matches, _ := filepath.Match(pattern, file+yamledit.BackupSuffix) // Prometheus refuses an invalid pattern
+		return matches
+	})
 }
 
 func (l *Loaded) addRuleFile(file string) {

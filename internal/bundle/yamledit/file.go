@@ -113,11 +113,14 @@ func overwrite(path string, text, old []byte, backup string) error {
 	return errors.Join(err, f.Close())
 }
 
+// BackupSuffix follows the name of a file in that of its first backup.
+const BackupSuffix = ".before-quorate"
+
 func backupName(path string, number int) string {
 	if number == 1 {
-		return path + ".before-quorate"
+		return path + BackupSuffix
 	}
-	return fmt.Sprintf("%s.before-quorate.%d", path, number)
+	return fmt.Sprintf("%s%s.%d", path, BackupSuffix, number)
 }
 
 // backupCount returns the number of consecutive backups of a file, counted from the first one.

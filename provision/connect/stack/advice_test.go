@@ -3,6 +3,7 @@ package stack_test
 import (
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"testing"
 
 	"github.com/quorate/quorate/internal/bundle"
@@ -73,4 +74,22 @@ func TestAdviceForTheBundleOfTheUser(t *testing.T) {
 	d.edit(core, "for: 15m", "for: 16m")
 	advice.Follow(t, "must change, but you have edited", d.try(&run), func(r advice.Reason) { run.ReplaceRules = r.Names("--replace-rules") })
 	wantText(t, d.read(core+".before-quorate"), "for: 16m")
+}
+
+func TestAdviceForAPatternThatWouldLoadTheCopyOfAnEditedCore(t *testing.T) {
+	d := newDebian(t)
+	installByHand(d)
+	d.edit(prometheusYML, "- core.yaml", "- core.*")
+	d.edit(coreYAML, "for: 15m", "for: 16m")
+
+	run := d.cluster("pve", 9921)
+	run.ReplaceRules = true
+	advice.Follow(t, "would also load the copy", d.try(&run), func(advice.Reason) {
+		if err := os.Rename(d.Path(coreYAML), d.Path("/etc/edited-core.yaml")); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if d.read(coreYAML) != shippedCore() {
+		t.Error("core.yaml is not the shipped one")
+	}
 }

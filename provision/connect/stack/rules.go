@@ -142,9 +142,20 @@ func (s *Stack) coreFile(ctx context.Context) (files []machine.File, notes []eng
 		return nil, nil, err
 	}
 
-	if isEdited := old != nil && !j.hasWritten(file, old) && !isReleasedCore(old); isEdited && !s.settings.ReplaceRules {
+	isEdited := old != nil && !j.hasWritten(file, old) && !isReleasedCore(old)
+	if isEdited && !s.settings.ReplaceRules {
 		note := file + " stays, because you have edited it; it may lack newer alerts. --replace-rules replaces it, and keeps a copy"
 		return nil, []engine.Change{machine.Note(file, note)}, nil
+	}
+	if isEdited {
+		loaded, err := s.readLoaded()
+		if err != nil {
+			return nil, nil, err
+		}
+		if loaded.WouldLoadBackupOf(s.m.Path(file)) {
+			return nil, nil, fmt.Errorf("a pattern in rule_files would also load the copy of your %s: move that file to another directory, "+
+				"and run this again", file)
+		}
 	}
 	if err := s.checkRules(ctx, shipped); err != nil {
 		return nil, nil, err
