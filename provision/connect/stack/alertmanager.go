@@ -12,14 +12,11 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -102,9 +99,16 @@ func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Chang
 		return nil, nil
 	}
 	svc := s.alertmanager
+	if lost := s.lostAddresses(); lost != nil {
+		notes = append(notes, machine.Note(svc.config, "--notify replaces the addresses of all clusters, so an earlier one for "+
+			strings.Join(kindsOf(lost), ", ")+" is removed: to keep it, give it again"))
+	}
 	if svc.owner == ours {
 		for _, warning := range merged.Warnings {
 			notes = append(notes, machine.Note(svc.config, warning))
+		}
+		if s.dropsOwnAlerts(merged.Text) {
+			notes = append(notes, machine.Note(svc.config, "the alerts of your own rules are not sent: give the receiver default in "+svc.config+" an address"))
 		}
 	}
 
@@ -113,6 +117,13 @@ func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Chang
 		notes = append(notes, machine.Note(svc.config, "Prometheus also sends alerts to another machine: give its Alertmanager the same entries"))
 	}
 	return notes, err
+}
+
+// dropsOwnAlerts reports whether Prometheus has rules of the user, while our Alertmanager has nothing but our blocks.
+func (s *Stack) dropsOwnAlerts(text []byte) bool {
+	loaded, _ := s.readLoaded()              // the step for Prometheus reports the error
+	theirs, _ := s.restoreAlertmanager(text) // fails only for a file that the user has edited
+	return len(loaded.OwnRules) > 0 && bytes.Equal(theirs, s.firstConfig(s.alertmanager))
 }
 
 // noteBundleBlocks remembers whether our blocks will replace those of a bundle.
@@ -244,28 +255,4 @@ func (s *Stack) planShowing(text []byte) ([]engine.Change, error) {
 		}
 		return s.updateJournal(func(j *journal) { j.Readable = nil })
 	})}, nil
-}
-
-// heartbeatLife is how long Alertmanager keeps an alert after Prometheus has stopped sending it, with a margin.
-const heartbeatLife = 5 * time.Minute
-
-// planEndOfHeartbeat silences the heartbeat before its route goes. The user's own routes would send it as an alert.
-func (s *Stack) planEndOfHeartbeat(old []byte) []engine.Change {
-	if s.hasHeartbeat() || s.alertmanager.url == "" || !bytes.Contains(yamledit.Blocks(old), []byte(ammerge.HeartbeatReceiver)) {
-		return nil
-	}
-	return []engine.Change{machine.Change("heartbeat", "silence the last heartbeat", func(ctx context.Context) error {
-		now := s.m.Clock.Now()
-		_, err := client.Direct("", s.alertmanager.url).AddSilence(ctx, client.NewSilence{
-			Selector: client.Selector{Alert: pager.HeartbeatAlert, Labels: map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender}},
-			Begins:   now,
-			Ends:     now.Add(heartbeatLife),
-			By:       yamledit.ByConnect,
-			Comment:  "The heartbeat was removed.",
-		})
-		if err != nil {
-			s.m.Log.Debug("the heartbeat is not silenced, so it can cause one message", "err", err)
-		}
-		return nil
-	})}
 }
