@@ -172,7 +172,8 @@ func (s snapshot) checkTargets() []check.Item {
 	}
 	if !slices.ContainsFunc(s.targets, func(t target) bool { return !t.isForCeph() }) {
 		if s.hasCopiedCore() {
-			return []check.Item{failed("job name", "Prometheus has no job that scrapes the exporters", "add a job with the target NODE:9921 for each node, and reload Prometheus")}
+			return []check.Item{failed("job name", "Prometheus has no job that scrapes the exporters",
+				"add a job with port 9921 of each exporter to the list scrape_configs, and reload Prometheus; with a token, `quorate connect NODE` does that")}
 		}
 		return []check.Item{failed("job name", "Prometheus has no job "+s.names.NodeJob+" that scrapes the exporters",
 			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
@@ -295,11 +296,13 @@ func scrapeRepair(lastError string) string {
 	case has("unable to read"):
 		return "create that file, and let the user of Prometheus read it"
 	case has("status 401"), has("status 403"):
-		return "set basic_auth in the job: the user admin, and the password in /etc/pve/priv/quorate-password of a node"
+		return "set basic_auth in the job: the user admin, and the password in /etc/pve/priv/quorate-password of a node; " +
+			"after `quorate connect`, it is in /etc/quorate/NAME/password"
 	case has("HTTP response to HTTPS"):
-		return "remove `scheme: https` from the job, or turn on TLS with `quorate setup --secure`"
+		return "remove `scheme: https` from the job, or turn on TLS with `quorate setup --secure`; with a token, `quorate connect NODE` does that"
 	case has("x509:"), has("tls:"):
-		return "set tls_config in the job: a new copy of /etc/quorate/secure/ca.pem as ca_file, and `server_name: quorate-exporter`"
+		return "set tls_config in the job: a new copy of /etc/quorate/secure/ca.pem as ca_file, and `server_name: quorate-exporter`; " +
+			"after `quorate connect`, that CA is /etc/quorate/NAME/page-ca.pem"
 	case has("status 400"):
 		return "if the exporter has TLS, set `scheme: https` and tls_config in the job; otherwise correct its params"
 	case has("status 404"):
@@ -309,7 +312,7 @@ func scrapeRepair(lastError string) string {
 	case has("lookup "):
 		return "correct the name of the target, or add it to DNS or to /etc/hosts of Prometheus"
 	}
-	return "run `quorate check` on the node; check the address of the target, and that the firewall lets Prometheus reach it"
+	return "run `quorate check` on the machine of the exporter; check the address of the target, and that the firewall lets Prometheus reach it"
 }
 
 func (s snapshot) checkInterval() []check.Item {
