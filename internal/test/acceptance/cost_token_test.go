@@ -230,7 +230,8 @@ func scrapeInTurn(t *testing.T, targets ...*tokenTarget) {
 	for _, x := range targets {
 		x.awaitTurn()
 		if err := x.scrapeWhole(); err != nil {
-			t.Errorf("%s: %v", x.tokenID, err)
+			t.Error(err)
+			continue
 		}
 
 		hasAll := x.count("pve_onboot_status{") == x.size.guests && x.count("quorate_guest_backup_timestamp_seconds{") == x.size.guests
@@ -262,7 +263,7 @@ func (x *tokenTarget) scrapeWhole() error {
 
 	for series, want := range map[string]int{"pve_guest_info{": x.size.guests, "pve_ha_quorate": 1, "ceph_health_status": 1} {
 		if got := x.count(series); got != want {
-			return fmt.Errorf("a scrape with the status %s has %d series of %s, want %d", res.Status, got, series, want)
+			return fmt.Errorf("%s: a scrape with the status %s has %d series of %s, want %d", x.tokenID, res.Status, got, series, want)
 		}
 	}
 	return nil

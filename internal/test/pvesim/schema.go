@@ -337,11 +337,9 @@ func (s *schema) fits(format, v string) bool {
 	return true
 }
 
-var listSeparator = regexp.MustCompile(`[,;\x00\s]+`)
-
-// listFields are the values of a list.
+// listFields are the values of a list. It uses no regular expression, because the check of rights calls it for each guest.
 func listFields(v string) []string {
-	return slices.DeleteFunc(listSeparator.Split(v, -1), func(field string) bool { return field == "" })
+	return strings.FieldsFunc(v, func(r rune) bool { return r == ',' || r == ';' || r <= ' ' })
 }
 
 // matches reports whether the whole of v fits a pattern of Perl. Go knows no counts above 1000, and no lookahead.
