@@ -89,10 +89,11 @@ func TestAfterAKillAValueFromBeforeABootIsNotRecent(t *testing.T) {
 	s.node.Uptime = 60
 	s.play(2 * time.Minute)
 
-	s.sim.HangPrograms(2, "systemctl")
+	s.sim.Inject(pvesim.Rule{Path: "/nodes/pve2/hosts", Status: 500, Reason: "not ready"})
 	s.node.Uptime = 1
 	s.scrape(time.Second)
 	s.kill()
+	want(t, "known pools", len(s.ZFSPools.Last()), 1)
 	want(t, "recent pools", len(s.ZFSPools.Recent()), 0)
 }
 
