@@ -1,6 +1,8 @@
 package exporter
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -61,8 +63,10 @@ func TestTheNoteOfAnotherClusterIsDropped(t *testing.T) {
 		}
 		e.stop()
 
-		if got := second.start(t, dir).view(); strings.Contains(got, "hang") {
-			t.Errorf("another cluster has the hang of the first:\n%s", got)
+		files := twinFiles{open: func(_ context.Context, i int) (*os.File, error) { return os.Open(fmt.Sprint(dir, "/requests.", i)) }}
+		if note, err := files.load(t.Context()); err != nil || strings.Contains(string(note), "pve3") {
+			t.Errorf("with a late answer %t, the next exporter gets the note %s, and the error %v", answersLate, note, err)
 		}
+		files.close()
 	}
 }
