@@ -105,12 +105,13 @@ func (c *Cluster) LaterOutages() map[Outage]bool {
 			}
 		}
 
+		bySID := slices.SortedFunc(slices.Values(c.live.sortedGuests()), func(a, b *guestConf) int { return strings.Compare(a.sid(), b.sid()) })
 		for _, n := range c.nodes {
 			all[Outage{NodeOverfilled, n.name}] = free[n] < 0
-			left := maps.Clone(free)
-			for _, g := range c.live.sortedGuests() {
+			left, arrived := maps.Clone(free), map[string]int{}
+			for _, g := range bySID { // as the HA manager recovers them
 				if r := c.live.find(haResources, g.sid()); g.node == n && r != nil && wantsRunning(r) {
-					all[Outage{GuestUnprotected, g.sid()}] = !c.failsOver(g, r, left)
+					all[Outage{GuestUnprotected, g.sid()}] = !c.failsOver(g, r, left, arrived)
 				}
 			}
 		}
@@ -118,18 +119,19 @@ func (c *Cluster) LaterOutages() map[Outage]bool {
 	})
 }
 
-// failsOver reports whether a guest runs again after the loss of its node, and takes its memory from free. HA relocates it after a failed
-// start, but a migration needs its storages on both nodes.
-func (c *Cluster) failsOver(g *guestConf, r *object, free map[*node]int64) bool {
+// failsOver reports whether a guest runs again after the loss of its node, takes its memory from free, and counts it in arrived.
+// HA relocates it after a failed start, but a migration needs its storages on both nodes.
+func (c *Cluster) failsOver(g *guestConf, r *object, free map[*node]int64, arrived map[string]int) bool {
 	tried := []string{g.node.name}
 	for range 1 + r.num("max_relocate", 1) {
-		name := c.selectNode(&service{}, r, tried)
+		name := c.selectNodeAfter(arrived, &service{}, r, tried)
 		i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.name == name })
 		if i < 0 || !c.hasStoragesOn(g, c.nodes[i]) {
 			return false
 		}
 		if n := c.nodes[i]; g.fitsOn(n) {
 			free[n] -= g.configuredMemory()
+			arrived[name]++
 			return free[n] >= 0
 		}
 		tried = append(tried, name)

@@ -296,7 +296,12 @@ func (c *Cluster) moveBack(s *service, r *object) bool {
 
 // selectNode returns where a service should run: among the allowed nodes of the highest priority the present one, else the
 // one with the lowest haLoad. It returns "" if there is none.
-func (c *Cluster) selectNode(s *service, r *object, except []string) (best string) {
+func (c *Cluster) selectNode(s *service, r *object, except []string) string {
+	return c.selectNodeAfter(nil, s, r, except)
+}
+
+// selectNodeAfter is selectNode after some further services have arrived on the nodes.
+func (c *Cluster) selectNodeAfter(arrived map[string]int, s *service, r *object, except []string) (best string) {
 	h, fewest := &c.live.ha, 0
 	online := slices.DeleteFunc(sortedKeys(h.nodes), func(name string) bool { return h.nodes[name] != "online" || slices.Contains(except, name) })
 	allowed := c.followNodeAffinity(r, online)
@@ -305,7 +310,7 @@ func (c *Cluster) selectNode(s *service, r *object, except []string) (best strin
 		return s.node
 	}
 	for _, name := range allowed {
-		if count := c.haLoad(name); best == "" || count < fewest {
+		if count := c.haLoad(name) + arrived[name]; best == "" || count < fewest {
 			best, fewest = name, count
 		}
 	}
