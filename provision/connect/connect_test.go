@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision/connect/machine"
 )
@@ -171,15 +172,18 @@ func TestAUserThatCannotLogInIsRefusedBeforeAnyChange(t *testing.T) {
 		w.pvesh("set /access/users/monitor@pve " + setting)
 		files := w.files("/")
 
-		_, err := w.try(w.newRun(w.host(1)), (*Run).Connect)
-		wantText(t, fmt.Sprint(err), "`pveum user modify monitor@pve "+repair+"`")
-		wantSameFiles(t, w.files("/"), files)
-		if strings.Contains(w.tokens(), "tokenid") {
-			t.Errorf("%s: the tokens are now %s", setting, w.tokens())
+		connect := func() error {
+			_, err := w.try(w.newRun(w.host(1)), (*Run).Connect)
+			return err
 		}
-
-		w.pvesh("set /access/users/monitor@pve " + repair)
-		w.connect(w.host(1))
+		advice.Follow(t, "on a node, run `pveum user modify", connect, func(r advice.Reason) {
+			wantText(t, r.Text, "`pveum user modify monitor@pve "+repair+"`")
+			wantSameFiles(t, w.files("/"), files)
+			if strings.Contains(w.tokens(), "tokenid") {
+				t.Errorf("%s: the tokens are now %s", setting, w.tokens())
+			}
+			w.pvesh("set /access/users/monitor@pve " + repair)
+		})
 	}
 }
 

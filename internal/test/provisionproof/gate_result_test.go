@@ -145,15 +145,14 @@ func TestAStoppedHAAgentDoesNotHideTheLossOfAFailover(t *testing.T) {
 func TestAVMIsRenamedByHandFirst(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "name: db", "name: sql")
-	withPreflight := func(ctx context.Context, s *provision.Session) (int, error) {
+	var run command = func(ctx context.Context, s *provision.Session) (int, error) {
 		s.Preflight = true
 		return s.Plan(ctx, "", false)
 	}
-	expect(t, w, withPreflight, operation.ExitPreflight, "or, if it is the same VM, run `qm set 100 --name sql` on pve1")
-
-	w.Fake.SetConfig(100, "name", "sql")
-	w.Fake.Advance(time.Minute)
-	expect(t, w, withPreflight, operation.ExitOK)
+	advice.Follow(t, "if it is the same VM", attempt(t, w, &run), func(r advice.Reason) {
+		w.Fake.SetConfig(r.Numbers("qm set")[0], "name", r.Value("--name"))
+		w.Fake.Advance(time.Minute)
+	})
 }
 
 func planWith(flags string) command {
