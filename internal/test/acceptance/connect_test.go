@@ -67,10 +67,12 @@ func (s *connectSite) openPage(t *testing.T, output, url string) (string, error)
 	return string(page), err
 }
 
+var pagePolling = testkit.Poll{Every: 5 * time.Second, Limit: patience}
+
 // awaitOnPage waits until the page at a URL matches each pattern.
 func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...string) {
 	t.Helper()
-	testkit.Poll{Every: 5 * time.Second, Limit: patience}.Eventually(t, func() error {
+	pagePolling.Eventually(t, func() error {
 		page, err := s.openPage(t, output, url)
 		for _, pattern := range patterns {
 			if err == nil && !regexp.MustCompile(pattern).MatchString(page) {
@@ -102,11 +104,18 @@ func (s *connectSite) loseANode(t *testing.T, output, title string) {
 		t.Error("the message names no guest of the node")
 	}
 
-	const (
-		chart   = `<polyline points=`
-		history = `<section id="history"(?:[^<]|<[^/]|</[^s]|</s[^e])*pve3` // before the end of that section
-	)
-	s.awaitOnPage(t, output, firstGroup(t, message, linkPattern), "NOT HEALTHY", "pve3 is offline", chart, history)
+	const chart = `<polyline points="\d`
+	link = firstGroup(t, message, linkPattern)
+	s.awaitOnPage(t, output, link, "NOT HEALTHY", "pve3 is offline", chart)
+
+	pagePolling.Eventually(t, func() error {
+		page, err := s.openPage(t, output, link)
+		history := regexp.MustCompile(`(?s)<section id="history".*?</section>`).FindString(page)
+		if err == nil && !regexp.MustCompile(`NodeDown.*pve3`).MatchString(history) {
+			return fmt.Errorf("the history lacks the lost node:\n%s", history)
+		}
+		return err
+	})
 }
 
 // configuredDirs has the directories in which connect may write.
