@@ -137,18 +137,23 @@ systemctl kill --signal=KILL first-run`)
 		s.wantConverged(t, command, output, want)
 	})
 
-	t.Run("after the first change of each run", func(t *testing.T) {
+	// Each run is killed in the first change that no earlier run has begun.
+	t.Run("in each change", func(t *testing.T) {
 		t.Parallel()
 		s, command := newScriptedSite(t)
+		begun := map[string]bool{}
+		isNewChange := func(line string) bool {
+			_, change, _ := strings.Cut(line, ": ")
+			if !changeLine.MatchString(line) || strings.HasPrefix(change, "done in ") || begun[change] {
+				return false
+			}
+			begun[change] = true
+			return true
+		}
+
 		for range 60 {
-			changes := 0
-			output, wasKilled := s.runUntil(t, command, func(line string) bool {
-				if changeLine.MatchString(line) {
-					changes++
-				}
-				return changes == 2
-			})
-			if !wasKilled {
+			if output, wasKilled := s.runUntil(t, command, isNewChange); !wasKilled {
+				t.Logf("%d runs were killed", len(begun))
 				s.wantConverged(t, command, output, want)
 				return
 			}
