@@ -45,19 +45,19 @@ func wantOwnFile(t *testing.T, path string) {
 	}
 }
 
-func TestMakeInstallLeavesTheSettingsToConnect(t *testing.T) {
+func TestMakeInstallKeepsTheTokenFromOtherUsers(t *testing.T) {
 	root := t.TempDir()
 	if out := makeInstall(t, root); !strings.Contains(out, "Next, run: quorate connect NODE") {
 		t.Errorf("make does not name the next step:\n%s", out)
-	}
-	if got := found(t, root, "/usr"); len(got) > 0 {
-		t.Errorf("make has written %q", got)
 	}
 
 	for name, want := range map[string]fs.FileMode{
 		"/usr/local/bin/quorate": 0o755,
 		tokenUnit:                0o644,
 		mailTemplate:             0o644,
+		"/etc/quorate/pve":       0o711,
+		"/etc/quorate/pve/flags": 0o600,
+		"/etc/quorate/pve/token": 0o600,
 	} {
 		info, err := os.Stat(root + name)
 		if err != nil {
