@@ -22,6 +22,7 @@ func TestALivingClusterGetsItsExportersAndItsPager(t *testing.T) {
 	}
 	file, w := labFile(t)
 	w.Spec.Spec.Monitoring = spec.Monitoring{}
+	withoutMonitoring(t, file) // as where there is no file
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -39,9 +40,6 @@ func TestALivingClusterGetsItsExportersAndItsPager(t *testing.T) {
 		{"pager", []string{"pager", "install", "-y", "-f", file, "--on", "pve1,pve3", "--notify", "me@example.com"}, "quorate-relay.service", "quorate-relay"},
 		{"pager again, with the same nodes and addresses", []string{"pager", "install", "-y", "-f", file}, "0 changes made", "quorate-prometheus"},
 	} {
-		if tt.name == "pager" {
-			withoutMonitoring(t, file) // as where there is no file
-		}
 		code, out, errs := command(tt.args...)
 		if code != 0 || !strings.Contains(out, tt.says) {
 			t.Fatalf("%s: exit %d, want %q\n%s\n%s", tt.name, code, tt.says, out, errs)
