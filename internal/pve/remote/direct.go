@@ -42,16 +42,16 @@ func (c *Cluster) sendDirectly(ctx context.Context, path string, send sendFunc) 
 
 	err = send(traced, e.client)
 	if err != nil && !isFromPveproxy(err) {
-		c.log.Debug("the requests for a node are forwarded until the next check of its URL", "node", node, "err", err)
+		c.log.Debug("the requests for a node are forwarded for a minute", "node", node, "err", err)
 		c.mu.Lock()
-		e.url.hasLostRequest = true
+		e.url.lostAt = time.Now()
 		c.mu.Unlock()
 	}
 	return isConnected.Load(), err
 }
 
-// directEndpoint returns the endpoint of an online node other than the chosen one, or nil. A URL that has lost a request is not used until
-// its next check.
+// directEndpoint returns the endpoint of an online node other than the chosen one, or nil. A URL that has lost a request is not used for a
+// minute, or until its next check.
 func (c *Cluster) directEndpoint(node string) *endpoint {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,7 +60,7 @@ func (c *Cluster) directEndpoint(node string) *endpoint {
 	if !isOnline || node == c.last.Members.Node {
 		return nil
 	}
-	if e := c.endpointOf(node); e != nil && !e.url.hasLostRequest && e.url.outsideSince.IsZero() {
+	if e := c.endpointOf(node); e != nil && time.Since(e.url.lostAt) >= checkInterval && e.url.outsideSince.IsZero() {
 		return e
 	}
 	return nil

@@ -102,4 +102,10 @@ func TestARequestThatHasReachedItsNodeIsNotForwardedToo(t *testing.T) {
 	if got := receivers(sim, path); got != "[2 1 2]" {
 		t.Errorf("the requests go to %s; want the second, before the next check of the URL, to be forwarded", got)
 	}
+
+	c.endpoints[1].url.lostAt = time.Now().Add(-time.Minute)
+	_ = c.GetOnce(t.Context(), path, nil)
+	if got := receivers(sim, path); got != "[2 1 2 2]" {
+		t.Errorf("the requests go to %s; want the URL to be used again after a minute", got)
+	}
 }

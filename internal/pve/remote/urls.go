@@ -26,10 +26,10 @@ type urlState struct {
 	failure  *Failure // of the last read
 	failures int      // in a row, without those that an offline node explains
 	// outsideSince is since when the node has answered each read without quorum.
-	outsideSince   time.Time
-	isShared       bool // different nodes have answered there
-	wasCompared    bool // a check has asked twice in a row which node answers
-	hasLostRequest bool // a request for its node has got no answer there since the last read
+	outsideSince time.Time
+	isShared     bool      // different nodes have answered there
+	wasCompared  bool      // a check has asked twice in a row which node answers
+	lostAt       time.Time // when a request for its node last got no answer there; zero after a read
 }
 
 // noteURL records a read of a URL.
@@ -40,7 +40,7 @@ func (c *Cluster) noteURL(v View) {
 	u := &c.endpoints[v.index].url
 	u.readAt = time.Now()
 	u.failure = v.Failure()
-	u.hasLostRequest = false
+	u.lostAt = time.Time{}
 	if v.Err != nil || v.Quorate {
 		u.outsideSince = time.Time{}
 	} else if u.outsideSince.IsZero() {
