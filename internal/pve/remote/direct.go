@@ -28,19 +28,21 @@ func (c *Cluster) sendDirectly(ctx context.Context, path string, send sendFunc) 
 		return false, nil
 	}
 
-	var isConnected atomic.Bool
-	traced, cancel := context.WithCancel(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) },
-	}))
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	giveUp := time.AfterFunc(directConnectTimeout, func() {
-		if !isConnected.Load() {
-			cancel()
-		}
-	})
+	giveUp := time.AfterFunc(directConnectTimeout, cancel)
 	defer giveUp.Stop()
 
-	err = send(traced, e.client)
+	var isConnected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		if isConnected.Load() || giveUp.Stop() {
+			isConnected.Store(true)
+			return
+		}
+		_ = got.Conn.Close() // it comes too late, and net/http would still write the cancelled request
+	}}
+
+	err = send(httptrace.WithClientTrace(ctx, trace), e.client)
 	if err != nil && !isFromPveproxy(err) {
 		c.log.Debug("the requests for a node are forwarded for a minute", "node", node, "err", err)
 		c.mu.Lock()

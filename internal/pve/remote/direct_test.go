@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"net/http/httptrace"
 	"syscall"
 	"testing"
 	"time"
@@ -107,5 +109,24 @@ func TestARequestThatHasReachedItsNodeIsNotForwardedToo(t *testing.T) {
 	_ = c.GetOnce(t.Context(), path, nil)
 	if got := receivers(sim, path); got != "[2 1 2 2]" {
 		t.Errorf("the requests go to %s; want the URL to be used again after a minute", got)
+	}
+}
+
+// On a busy machine, net/http can find the connection and the end of the context ready at once, and take the connection.
+func TestAConnectionThatComesTooLateGetsNoRequest(t *testing.T) {
+	_, c := simulateChecked(t)
+	conn, server := net.Pipe()
+	defer conn.Close()
+	go io.Copy(io.Discard, server)
+
+	var writeErr error
+	wasSent, _ := c.sendDirectly(t.Context(), "/nodes/pve2/hosts", func(ctx context.Context, _ *pve.Client) error {
+		<-ctx.Done()
+		httptrace.ContextClientTrace(ctx).GotConn(httptrace.GotConnInfo{Conn: conn})
+		_, writeErr = io.WriteString(conn, "GET")
+		return ctx.Err()
+	})
+	if wasSent || writeErr == nil {
+		t.Errorf("the request counts as sent: %t; the error of its write is %v", wasSent, writeErr)
 	}
 }
