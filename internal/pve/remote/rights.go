@@ -14,6 +14,8 @@ const (
 	rightsLifetime = 5 * time.Minute
 	// recheckTimeout limits such a further check, so that the rest of a scrape arrives in time.
 	recheckTimeout = 2 * time.Second
+	// recheckPause is the time after which a further check without an answer is repeated.
+	recheckPause = time.Minute
 )
 
 // A rightsCache remembers when the token last had all privileges.
@@ -55,8 +57,10 @@ func (r *rightsCache) check(ctx context.Context, client *pve.Client) error {
 	err := CheckRights(limited, client)
 	isSlow := limited.Err() != nil && ctx.Err() == nil
 	switch {
-	case err == nil, isSlow:
+	case err == nil:
 		r.completeAt.Store(new(time.Now()))
+	case isSlow:
+		r.completeAt.Store(new(time.Now().Add(recheckPause - rightsLifetime)))
 		return nil
 	case pve.IsKind(err, pve.Forbidden):
 		r.completeAt.Store(nil)

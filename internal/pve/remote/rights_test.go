@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -31,5 +32,18 @@ func TestTheNextScrapeReportsALostPrivilege(t *testing.T) {
 				t.Error("the resources count as complete")
 			}
 		})
+	}
+}
+
+func TestACheckOfTheRightsWithoutAnAnswerIsRepeatedAfterAMinute(t *testing.T) {
+	sim, c := simulate(t, 1)
+	sim.Inject(pvesim.Rule{Path: "/access/permissions", Hang: true})
+	c.rights.completeAt.Store(new(time.Time))
+
+	if err := c.rights.check(t.Context(), c.endpoints[0].client); err != nil {
+		t.Fatal(err)
+	}
+	if pause := time.Until(c.rights.completeAt.Load().Add(rightsLifetime)); pause <= 0 || pause > time.Minute {
+		t.Errorf("the next check is due after %s", pause)
 	}
 }
