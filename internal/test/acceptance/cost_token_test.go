@@ -22,6 +22,8 @@ const (
 	tokenTurn = scrapeInterval / 9
 	// firstReadsLimit is twice the time that the configurations of 250 guests on a node need.
 	firstReadsLimit = 10 * time.Minute
+	// missesOfLastRelease is how many scrapes of the last release may be incomplete. It cannot be repaired, and so few hardly change its means.
+	missesOfLastRelease = 3
 )
 
 // A tokenCost is what an exporter with only a token needs. The CPU time and the load are means for a scrape interval.
@@ -31,6 +33,7 @@ type tokenCost struct {
 
 	firstScrape time.Duration // from the start of the program to the end of its first full scrape
 	firstReads  time.Duration // until a scrape has the configuration and the last backup of each guest
+	misses      int           // the later scrapes that were incomplete
 	calls       []pvesim.Call
 }
 
@@ -78,6 +81,7 @@ func (b *bench) token(t *testing.T) {
 func (b *bench) measureTokenSite(t *testing.T, base tokenTarget, floorProgram string, intervals int) *tokenCosts {
 	last := base.named("last", base.turnAt)
 	now := base.named("now", base.turnAt.Add(tokenTurn))
+	last.allowedMisses = missesOfLastRelease
 	last.start(t, b.releases.last)
 	now.start(t, b.releases.now)
 
@@ -124,6 +128,7 @@ func (c *tokenCosts) print(size clusterSize) {
 	costRow{"  PSS", "%.1f MiB", last.memoryMiB, now.memoryMiB}.print()
 	costRow{"  first full scrape after", "%.2f s", last.firstScrape.Seconds(), now.firstScrape.Seconds()}.print()
 	costRow{"  all configurations and backups after", "%.0f scrapes", scrapesIn(last.firstReads), scrapesIn(now.firstReads)}.printAtMost(scrapesIn(last.firstReads))
+	costRow{"  incomplete scrapes", "%.0f", float64(last.misses), float64(now.misses)}.print()
 	costRow{"  the floor", "%.1f ms", math.NaN(), c.floor.cpuMS}.print()
 	costRow{"    requests in 15 s", "%.1f", math.NaN(), c.floor.requests}.print()
 	costRow{"    their price in Proxmox VE", "%.0f ms", math.NaN(), c.floor.priceMS}.print()
@@ -172,6 +177,8 @@ type tokenTarget struct {
 	size    clusterSize
 	tokenID string
 	turnAt  time.Time // of the next scrape
+
+	allowedMisses int
 
 	begun time.Time
 	page  []byte // of the last scrape
@@ -230,7 +237,7 @@ func scrapeInTurn(t *testing.T, targets ...*tokenTarget) {
 	for _, x := range targets {
 		x.awaitTurn()
 		if err := x.scrapeWhole(); err != nil {
-			t.Error(err)
+			x.noteMiss(t, err)
 			continue
 		}
 
@@ -239,8 +246,18 @@ func scrapeInTurn(t *testing.T, targets ...*tokenTarget) {
 		case hasAll && x.cost.firstReads == 0:
 			x.cost.firstReads = time.Since(x.begun)
 		case !hasAll && x.cost.firstReads != 0:
-			t.Errorf("%s has lost configurations or backups", x.tokenID)
+			x.noteMiss(t, fmt.Errorf("%s has lost configurations or backups", x.tokenID))
 		}
+	}
+}
+
+// noteMiss counts an incomplete scrape, and fails the test unless it is allowed.
+func (x *tokenTarget) noteMiss(t *testing.T, err error) {
+	x.cost.misses++
+	if x.cost.misses > x.allowedMisses {
+		t.Error(err)
+	} else {
+		t.Log(err)
 	}
 }
 
