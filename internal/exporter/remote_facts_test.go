@@ -50,6 +50,9 @@ func TestWithATokenTheEndOfTheTrustedCAAndTheUpdatesAreExported(t *testing.T) {
 		if updates := fmt.Sprint(f.By("quorate_updates_pending", "node")); updates != "map[pve1:0 pve2:1 pve3:0]" {
 			return fmt.Errorf("the updates are %s", updates)
 		}
+		if len(f.By("quorate_node_certificate_expiry_timestamp_seconds", "node")) < 3 {
+			return errors.New("a certificate is unread")
+		}
 		if len(f.By("quorate_trusted_ca_expires", "node")) == 0 {
 			return errors.New("no CA ends first")
 		}
