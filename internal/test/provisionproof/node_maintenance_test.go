@@ -106,13 +106,19 @@ func TestApplyDoesNotReturnALeftGuestToHA(t *testing.T) {
 }
 
 func TestOnlyTheNooutOfAMaintenancePassesTheChecksOfApply(t *testing.T) {
-	w := smallCluster(t, 3, oneOSD)
-	expect(t, w, inMaintenance("pve3", maintenance.Enable), operation.ExitOK)
-	expect(t, w, plainApply, operation.ExitOK, "HEALTH_WARN OSD_FLAGS")
+	for guests, endByHand := range map[string]string{
+		"": "rm -f /etc/pve/priv/quorate-without-ha.json",
+		"  guests: [{vmid: 200, name: mail, node: pve1, ha: {state: started}}]\n": "ha-manager crm-command node-maintenance disable pve3",
+	} {
+		w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, guests), pvesim.V93)
+		apply(t, w)
+		expect(t, w, inMaintenance("pve3", maintenance.Enable), operation.ExitOK)
+		expect(t, w, plainApply, operation.ExitOK, "HEALTH_WARN OSD_FLAGS")
 
-	output(t, w, 1, "ha-manager crm-command node-maintenance disable pve3")
-	w.Fake.Advance(2 * time.Minute)
-	if o := start(t.Context(), t, w, plainApply, nil); !strings.Contains(o.said, "FAIL ceph-health") {
-		t.Errorf("the flag passes after the end of the maintenance:\n%s", o.said)
+		output(t, w, 1, endByHand)
+		w.Fake.Advance(2 * time.Minute)
+		if o := start(t.Context(), t, w, plainApply, nil); !strings.Contains(o.said, "FAIL ceph-health") {
+			t.Errorf("the flag passes after %s:\n%s", endByHand, o.said)
+		}
 	}
 }

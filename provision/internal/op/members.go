@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -144,5 +145,15 @@ func (e *Env) State(ctx context.Context) (cluster.State, error) {
 	if err != nil {
 		return cluster.State{}, err
 	}
-	return nodes.StateReader{Nodes: e.Nodes, Names: e.Names(), Now: e.Clock.Now, Limit: time.Minute}.Read(ctx, m), nil
+	s := nodes.StateReader{Nodes: e.Nodes, Names: e.Names(), Now: e.Clock.Now, Limit: time.Minute}.Read(ctx, m)
+
+	// A maintenance without HA explains the flag noout of its node. Reading it needs SSH, so only such a flag is a reason for that.
+	if s.Ceph.Runs() && len(s.Ceph.GroupFlags) > 0 {
+		c := operation.NewCluster(e.Name(), e.Names(), e.Nodes, e.Clock)
+		err := operation.Within(ctx, time.Minute, func(ctx context.Context) error { return c.AddOwnMaintenance(ctx, &s) })
+		if err != nil && e.Log != nil {
+			e.Log.Debug("no maintenance excuses the flags of OSDs, because it cannot be read", "err", err)
+		}
+	}
+	return s, nil
 }
