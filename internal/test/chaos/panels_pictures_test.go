@@ -26,12 +26,12 @@ func TestDashboardPictures(t *testing.T) {
 		p.draw(t, name, at, filepath.Join(dir, "dashboard-"+name+".png"), fmt.Sprint("--lines=", lines))
 	}
 
-	draw("cluster", tokenDemoLost+usualInterval, 25)
-	draw("quorum", tokenDemoLost+usualInterval, 17)
+	draw("cluster", tokenDemoLost+usualInterval, 33)
+	draw("quorum", tokenDemoLost+usualInterval, 23)
 	draw("ha", tokenDemoLost+usualInterval, 24)
 
 	withToken := newPainter(t, script, playTokenDemo(t, 0))
-	withToken.draw(t, "cluster", tokenDemoHealthy, filepath.Join(dir, "dashboard-cluster-healthy.png"), "--lines=25")
+	withToken.draw(t, "cluster", tokenDemoHealthy, filepath.Join(dir, "dashboard-cluster-healthy.png"), "--lines=33")
 }
 
 // TestAllDashboardPictures draws each dashboard in both ways into the directory QUORATE_ALL_PICTURES. The subtests are named
