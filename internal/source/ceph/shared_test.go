@@ -138,9 +138,13 @@ func TestTheCourseOfAFaultIsReadInEachScrape(t *testing.T) {
 		"a new OSD map": {func(t *testing.T, f *fakeCluster) {
 			f.edit(t, "status", `"osdmap":{"epoch":27`, `"osdmap":{"epoch":28`)
 		}, 50 * time.Second},
-		"PGs are not clean": {func(t *testing.T, f *fakeCluster) { f.edit(t, "pg stat", "active+clean", "active+degraded") }, 3 * time.Minute},
+		"PGs are not clean": {func(t *testing.T, f *fakeCluster) {
+			f.edit(t, "status", "active+clean", "active+degraded")
+			f.edit(t, "pg stat", "active+clean", "active+degraded")
+		}, 3 * time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Second) // at a full 15 s, the fault would race with the read of the clock
 			f := healthy()
 			c := connected(t, f)
 			scrapeFor(t, c, f, 75*time.Second, 5*time.Second)
