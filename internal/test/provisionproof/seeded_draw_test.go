@@ -167,7 +167,8 @@ func seededEdits() []seededEdit {
 		{name: "a large new VM under HA", step: "ha", to: newVM("memory: 16384, disks: [{bus: scsi0, storage: vms, size: 8G}], ha: {state: started}"), harmless: true},
 		{name: "a move off the node of the job", step: "ha", from: to(job, job+", node: pve1"), to: preferPVE2},
 		{name: "a move that the job follows", step: "ha", from: to(job, "vmids: [100], node: pve1, prune: {last: 14}"), to: slices.Concat(preferPVE2, to("node: pve1, prune", "node: pve2, prune"))},
-		{name: "a container that HA stops", step: "ha", to: to("  backup:", "  containers: [{vmid: 201, ha: {state: stopped, group: web, maxRestart: 2, maxRelocate: 2}}]\n  backup:")},
+		{name: "a container that HA stops", step: "ha", from: to(group, group), // only a cluster with HA has its group
+			to: to("  backup:", "  containers: [{vmid: 201, ha: {state: stopped, group: web, maxRestart: 2, maxRelocate: 2}}]\n  backup:")},
 		{name: "a group of one node", step: "ha", to: to(group, "nodes: {pve1: 2}, restricted: true, nofailback: true"), prunes: true},
 		{name: "another group", step: "ha", to: to("groups: [", "groups: [{name: rest, nodes: {pve3: 1}}, ", "group: web", "group: rest")},
 		{name: "HA ignores the VM", step: "ha", to: to("state: started", "state: ignored")},
