@@ -14,6 +14,7 @@ import (
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/internal/exporter/server"
@@ -34,7 +35,7 @@ type ownPrometheus struct {
 // the job of another exporter.
 func newOwnPrometheus(w *world, core *coreWatch) ownPrometheus {
 	add := func(value float64, name, cluster, job string, more ...string) {
-		l := labels.FromStrings(append(more, labels.MetricName, name, "cluster", cluster, "job", job, "instance", "elsewhere")...)
+		l := labels.FromStrings(append(more, model.MetricNameLabel, name, "cluster", cluster, "job", job, "instance", "elsewhere")...)
 		store := core.engine.store
 		store.write(store.get(l, usualInterval.Milliseconds()), w.origin.UnixMilli(), value)
 	}
