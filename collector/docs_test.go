@@ -17,7 +17,7 @@ const metricsDoc = "../docs/reference/metrics.md"
 func TestMetricsDocIsCurrent(t *testing.T) {
 	var want bytes.Buffer
 	fmt.Fprint(&want, `# Metrics
-The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. Each section is one collector; [The exporter](../guides/exporter-on-nodes.md) describes where each collector gets its data.
+The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. Each section is one collector, which reads one or more [sources](exporter.md#sources).
 
 - Scope *node*: the metrics describe the node that Prometheus scrapes.
 - Scope *cluster*: all nodes export the same metrics about the whole cluster. Aggregate them with `+"`max by (…)`"+`.
@@ -25,7 +25,6 @@ The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. E
 If the exporter cannot read a value, the series is absent. Some values are read less often, and [can be old](exporter.md#values-that-can-be-old).
 
 In your own Prometheus, a metric [gets a prefix](../guides/use-bundle.md#prometheus) if another exporter there has the same name.
-A bundle of version 0.9.0 [can rename more](bundle.md#choose-the-names-of-jobs-and-metrics).
 
 The exporter also has `+"`quorate_build_info`, `quorate_exporter_id`"+` and the usual `+"`go_*` and `process_*`"+` metrics.
 

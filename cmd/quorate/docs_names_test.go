@@ -3,6 +3,7 @@ package main
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/alerts"
@@ -55,7 +56,7 @@ func TestTheManualNamesMainAlertsOfTheCore(t *testing.T) {
 
 	pages := manualPages(t)
 	for _, name := range []string{"README.md", "docs/04-prometheus.md", "docs/05-status.md"} {
-		for _, alert := range mentions(t, pages[name], "\\[`?([A-Z]\\w+)`?\\]\\((?:docs/)?runbooks/") {
+		for _, alert := range mentions(t, pages[name], `runbooks/([A-Z][a-zA-Z]*[a-z][a-zA-Z]*)\.md`) {
 			if !slices.Contains(core, alert) {
 				t.Errorf("%s: %s has no alert %s", name, alerts.CoreFile, alert)
 			}
@@ -63,10 +64,23 @@ func TestTheManualNamesMainAlertsOfTheCore(t *testing.T) {
 	}
 }
 
-func TestTheManualNamesThePackageOfThisVersion(t *testing.T) {
-	for _, version := range mentions(t, manualPages(t)["README.md"], `quorate_(\S+)_amd64\.deb`) {
-		if version != releaseVersion {
-			t.Errorf("the README installs version %s, want %s", version, releaseVersion)
+// The tests of mails and chats compare chapter 1 with what Alertmanager sends.
+func TestTheREADMEQuotesTheMailOfChapter1(t *testing.T) {
+	pages := manualPages(t)
+	mail := recipeSection(t, pages["docs/01-token.md"], "What a mail says")
+	for line := range strings.Lines(mentions(t, pages["README.md"], "(?s)```text\n(.*?)```")[0]) {
+		if !strings.Contains(mail, strings.TrimSpace(line)) {
+			t.Errorf("the mail lacks %q", line)
+		}
+	}
+}
+
+func TestTheREADMEHasOnlyFiguresOfChapter6(t *testing.T) {
+	pages := manualPages(t)
+	costs := recipeSection(t, pages["docs/06-limits.md"], "Costs")
+	for _, figure := range mentions(t, recipeSection(t, pages["README.md"], "Costs"), `([\d.,]+ (?:%|MiB|GB|ms))`) {
+		if !strings.Contains(costs, " "+figure) {
+			t.Errorf("chapter 6 lacks the figure %s", figure)
 		}
 	}
 }

@@ -62,8 +62,6 @@ func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 		guideByHand:             {forToken, forTwoTokens},
 		"docs/04-prometheus.md": {forNodes},
 		"Compose":               {forToken},
-
-		"docs/guides/other-exporters.md": {forToken},
 	}
 
 	compose, err := os.ReadFile("../../examples/compose/prometheus.yml")
@@ -123,7 +121,6 @@ const (
 	stepsOfREADME   = "Monitor your cluster with a token"
 	stepsOfChapter1 = "Set up the exporter and its alerts"
 	stepsByHand     = stepsOfChapter1
-	stepsOfAMove    = "Move from prometheus-pve-exporter"
 )
 
 func TestTheREADMEHasTheCommandsOfChapter1(t *testing.T) {
@@ -134,17 +131,9 @@ func TestTheREADMEHasTheCommandsOfChapter1(t *testing.T) {
 	}
 }
 
-func TestOnePageHasAllCommandsForAUserOfAnotherExporter(t *testing.T) {
+func TestTheBundleBesideAnotherExporterHasTheCommandsOfChapter4(t *testing.T) {
 	pages := manualPages(t)
 	guide := pages["docs/guides/other-exporters.md"]
-
-	rest := recipeSection(t, guide, stepsOfAMove)
-	for _, command := range recipeCommands(t, pages[guideByHand], stepsByHand) {
-		var found bool
-		if _, rest, found = strings.Cut(rest, command); !found {
-			t.Fatalf("the next command of the guide is not %q", command)
-		}
-	}
 
 	want := recipeCommands(t, pages["docs/04-prometheus.md"], "Install the full set of rules")
 	want[0] = "quorate bundle write /etc/prometheus/quorate --rules core --cluster pve --nodes localhost"
@@ -159,7 +148,6 @@ func TestEachRecipeHasTheFlagForRestartsWithItsFile(t *testing.T) {
 	for name, heading := range map[string]string{
 		guideByHand:                      stepsByHand,
 		"docs/04-prometheus.md":          "Check the setup",
-		"docs/guides/other-exporters.md": stepsOfAMove,
 	} {
 		if !strings.Contains(recipeSection(t, pages[name], heading), step) {
 			t.Errorf("%s: %q lacks %s", name, heading, step)
@@ -173,17 +161,16 @@ func TestNoCopyInTheStepsForATokenLosesAFileOfTheUser(t *testing.T) {
 		t.Skip("the steps are for Linux")
 	}
 	const copyCommand = "(?m)(?:`|^ *)((?:cp|cat|mv) [^`\n]*/etc/prometheus(?:[^`\n]*&&\n)?[^`\n]*)"
-	pages := manualPages(t)
-
-	for _, name := range []string{guideByHand, "docs/guides/other-exporters.md"} {
-		dir := t.TempDir()
-		own := []string{"alertmanager.yml", "core.yaml", "heartbeat.yaml"}
-		for _, file := range own {
-			if err := os.WriteFile(filepath.Join(dir, file), []byte("my "+file), 0o600); err != nil {
-				t.Fatal(err)
-			}
+	dir := t.TempDir()
+	own := []string{"alertmanager.yml", "core.yaml", "heartbeat.yaml"}
+	for _, file := range own {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte("my "+file), 0o600); err != nil {
+			t.Fatal(err)
 		}
+	}
 
+	pages := manualPages(t)
+	for _, name := range []string{guideByHand, "docs/upgrade.md"} {
 		for _, command := range mentions(t, pages[name], copyCommand) {
 			for range 2 {
 				shell := exec.CommandContext(t.Context(), "bash", "-c", strings.ReplaceAll(command, "/etc/prometheus", dir))

@@ -67,11 +67,6 @@ func example(t *testing.T) string {
 	if !found {
 		t.Fatal("docs/guides/change-alerts.md has no example")
 	}
-	for _, one := range thresholds(t) {
-		if row := fmt.Sprintf("| `%s` | %s | %g |\n", one.Alert, one.Meaning, one.Value); !strings.Contains(text, row) {
-			t.Errorf("docs/guides/change-alerts.md lacks %s", row)
-		}
-	}
 	text, _, _ = strings.Cut(text, "```")
 	return text
 }
@@ -101,10 +96,10 @@ func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
 
 	for name, data := range testkit.Saved(example(t)) {
 		got, err := applied(t, data)
-		if err != nil || !strings.Contains(got["NodeMemoryHigh"], "pve_memory_usage_bytes") {
-			t.Fatalf("%s: %v, the own rule is %q", name, err, got["NodeMemoryHigh"])
+		if err != nil || !strings.Contains(got["DatabaseMemoryHigh"], "pve_memory_usage_bytes") {
+			t.Fatalf("%s: %v, the own rule is %q", name, err, got["DatabaseMemoryHigh"])
 		}
-		delete(got, "NodeMemoryHigh")
+		delete(got, "DatabaseMemoryHigh")
 		if d := cmp.Diff(want, got); d != "" {
 			t.Fatalf("%s: %s", name, d)
 		}

@@ -32,10 +32,14 @@ func TestLabANodeIsOffByTheGuide(t *testing.T) {
 	site.awaitSeries(t, `count(ceph_osd_up == 1) == 6 and on () quorate_remote_up == 1 unless on () ALERTS`)
 
 	pve1 := &workstation{l: l, node: 1, began: time.Now()}
-	sshToPVE2 := "ssh -F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=hosts -i .ssh/id_ed25519 " + l.Addr(2, lab.Link0).String()
+	// Nobody is there to confirm the host keys.
+	inLab := strings.NewReplacer(
+		"--host pve1", "--host pve1 --accept-new-host-keys",
+		"ssh root@pve2", "ssh -F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=hosts -i .ssh/id_ed25519 root@"+l.Addr(2, lab.Link0).String(),
+	)
 	for _, command := range manualLines(t, "guides/silence.md", "Switch a node off for some hours") {
 		if !strings.Contains(command, "--alertmanager") {
-			pve1.run(t, strings.Replace(command, "ssh pve2", sshToPVE2, 1))
+			pve1.run(t, inLab.Replace(command))
 			continue
 		}
 		args := strings.Fields(strings.Replace(command, "localhost:9093", alertmanager, 1))[1:]

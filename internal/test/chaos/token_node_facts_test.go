@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -116,8 +117,26 @@ func TestOrdinaryPoolsAndDisksFireNoAlertWithAToken(t *testing.T) {
 				if up := facts.By(metricname.SourceUp, "source"); up["node_disks"] != 1 || len(pools) != len(withZFS) || len(unknown) != len(k.nodes) {
 					t.Errorf("sources %v, pools %v, disks without health %v", up, pools, unknown)
 				}
+				wantSourcesInTheManual(t, facts.By(metricname.SourceUp, "source"))
 			})
 		})
+	}
+}
+
+// People look up the label of QuorateSourceDown there.
+func wantSourcesInTheManual(t *testing.T, up map[string]float64) {
+	t.Helper()
+	page, err := os.ReadFile("../../../docs/reference/exporter.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(page), "\n## Sources\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+
+	for source := range up {
+		if !strings.Contains(section, "`"+source+"`") {
+			t.Errorf("docs/reference/exporter.md does not list the source %s", source)
+		}
 	}
 }
 
