@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/verdict"
 )
 
-const normalHeading = "\n### If this is normal here\n"
+const normalHeading = "\n## If this is normal here\n"
 
 // exampleObject has a name for each kind of object.
 func exampleObject() normal.Object {

@@ -405,7 +405,10 @@ func TestMessagesNameGuestsInOneForm(t *testing.T) {
 	}
 }
 
-var runbookSections = []string{"What to do", "Never", "Meaning", "Confirm", "Likely causes", "Over when"}
+var runbookSections = []string{"What to do", "Never", "Meaning", "Confirm", "Likely causes"}
+
+// laterRunbookSections can follow the others. A runbook has "Over when" if the end of its alert is not just the end of the fault.
+var laterRunbookSections = []string{"Over when", "If this is normal here"}
 
 func TestRulesHaveRunbooks(t *testing.T) {
 	pages := map[string]bool{}
@@ -444,8 +447,15 @@ func TestRulesHaveRunbooks(t *testing.T) {
 					checkFirstStep(t, body)
 				}
 			}
-			if !slices.Equal(have, runbookSections) {
-				t.Errorf("sections are %q, want %q", have, runbookSections)
+
+			want := slices.Clone(runbookSections)
+			for _, title := range laterRunbookSections {
+				if slices.Contains(have, title) {
+					want = append(want, title)
+				}
+			}
+			if !slices.Equal(have, want) {
+				t.Errorf("sections are %q, want %q", have, want)
 			}
 		})
 	}
