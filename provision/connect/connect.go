@@ -111,6 +111,7 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		ReplaceRules: r.ReplaceRules,
 		Prometheus:   r.Prometheus,
 		Redact:       r.Redact,
+		Stop:         r.Stop,
 	})
 	if err != nil {
 		return nil, nil, err

@@ -202,12 +202,20 @@ func (s *Stack) planLoad(ctx context.Context, svc service, text []byte, isChange
 		what = "restart "
 		commands = [][]string{{"systemctl", "restart", svc.unit}}
 	default:
-		// A unit that the user has written may have no ExecReload.
 		what = "reload "
-		commands = [][]string{{"systemctl", "kill", "--signal=HUP", "--kill-who=main", svc.unit}}
+		commands = reloadCommands(svc)
 	}
+	return append([]engine.Change{s.loadChange(svc, what, commands)}, notes...), nil
+}
 
-	load := machine.Change("unit/"+svc.unit, what+svc.unit, func(ctx context.Context) error {
+// reloadCommands sends the signal itself, because a unit that the user has written may have no ExecReload.
+func reloadCommands(svc service) [][]string {
+	return [][]string{{"systemctl", "kill", "--signal=HUP", "--kill-who=main", svc.unit}}
+}
+
+// loadChange returns the change that runs the commands, and then removes the marks of the service.
+func (s *Stack) loadChange(svc service, what string, commands [][]string) engine.Change {
+	return machine.Change("unit/"+svc.unit, what+svc.unit, func(ctx context.Context) error {
 		for _, argv := range commands {
 			if _, err := s.m.Run(ctx, argv...); err != nil {
 				return fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, svc.unit)
@@ -215,5 +223,4 @@ func (s *Stack) planLoad(ctx context.Context, svc service, text []byte, isChange
 		}
 		return errors.Join(s.m.Unmark(svc.unit), s.m.Unmark(restartMark(svc.unit)))
 	})
-	return append([]engine.Change{load}, notes...), nil
 }

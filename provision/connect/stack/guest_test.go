@@ -199,10 +199,15 @@ func TestAFileOfTheUserWithTheNameOfTheCoreStays(t *testing.T) {
 	wantText(t, d.read(coreYAML), "groups: []\n")
 }
 
+// releasedCore returns the core.yaml of 0.14.0.
+func releasedCore() string {
+	core := must(gzip.NewReader(bytes.NewReader(must(os.ReadFile("testdata/core-0.14.0.yaml.gz")))))
+	return string(must(io.ReadAll(core)))
+}
+
 // installByHand follows chapter 1 of the manual of 0.14.0, for two clusters.
 func installByHand(d *debian) {
-	core := must(gzip.NewReader(bytes.NewReader(must(os.ReadFile("testdata/core-0.14.0.yaml.gz")))))
-	d.write(coreYAML, string(must(io.ReadAll(core))))
+	d.write(coreYAML, releasedCore())
 	d.installTheirs(prometheus, strings.Replace(theirPrometheus, `# - "first_rules.yml"`, "- core.yaml", 1)+`  - job_name: quorate
     scrape_interval: 20s
     static_configs:

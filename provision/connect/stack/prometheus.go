@@ -92,10 +92,12 @@ func (s *Stack) prometheusInputs(ctx context.Context) (files []machine.File, rul
 		return nil, nil, nil, nil
 	}
 	if s.want.CoreFile != "" {
+		ruleFiles = []string{s.want.CoreFile}
+	}
+	if s.want.CoreFile != "" && s.core == nil { // a later step replaces a core that is in use
 		if files, notes, err = s.coreFile(ctx); err != nil {
 			return nil, nil, nil, err
 		}
-		ruleFiles = []string{s.want.CoreFile}
 	}
 
 	if s.hasHeartbeat() {

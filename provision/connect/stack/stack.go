@@ -39,6 +39,7 @@ type Settings struct {
 
 	Remove bool // the run uses RemoveSteps; it needs only Cluster and Port
 	Redact *ui.Redactor
+	Stop   <-chan struct{} // closing it ends a long wait; can be nil
 
 	// The ports of a Prometheus and an Alertmanager that no unit of this machine describes. 0 stands for the usual one.
 	PrometheusPort, AlertmanagerPort int
@@ -52,6 +53,7 @@ type Stack struct {
 	prometheus, alertmanager service
 	hosts                    []string      // the names of this machine, localhost first
 	running                  bundle.Others // what the user's Prometheus scrapes
+	core                     *coreInUse    // can be nil
 
 	stored setup // before this run
 	want   setup // after it
@@ -76,6 +78,7 @@ func Open(ctx context.Context, m *machine.Machine, settings Settings) (_ *Stack,
 	if err := s.chooseSetup(ctx); err != nil {
 		return nil, err
 	}
+	s.core = s.readCoreInUse(ctx)
 
 	for _, step := range slices.Concat(s.Steps(), s.RemoveSteps()) {
 		if _, err := step.Plan(ctx); err != nil {
@@ -95,7 +98,7 @@ func (s *Stack) Steps() []engine.Step {
 	}
 	return inOrder(
 		engine.Step{Name: "monitoring", Title: "programs that store metrics and send messages", Plan: s.planPrograms},
-		s.alertmanagerStep(), s.prometheusStep(), s.grafanaStep(),
+		s.alertmanagerStep(), s.prometheusStep(), s.coreUpgradeStep(), s.grafanaStep(),
 	)
 }
 
