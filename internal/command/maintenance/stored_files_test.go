@@ -3,6 +3,7 @@ package maintenance
 import (
 	"testing"
 
+	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/stored"
 )
@@ -35,4 +36,14 @@ func TestAStoredMaintenanceWithLeftGuestsEnds(t *testing.T) {
 	l.Restart()
 	l.disable(Request{Node: "pve2"})
 	l.wantBack()
+}
+
+func TestAStoredMaintenanceWithoutHACountsAndEnds(t *testing.T) {
+	l := &lab{operatelab.NewWithoutHA(t, pvesim.V93)}
+	l.Fake.SetFile(1, "/etc/pve/priv/quorate-without-ha.json", string(stored.Read(t, "b245259e/quorate-without-ha.json")))
+
+	_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve3"})
+	wantError(t, err, "pve2 is in maintenance mode")
+	l.mustDisable("pve2")
+	l.WantNoSavedState()
 }

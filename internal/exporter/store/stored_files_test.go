@@ -17,12 +17,17 @@ import (
 	"github.com/quorate/quorate/internal/test/stored"
 )
 
-const stateWithAToken = "24f8d7a6/faults.0"
+const (
+	stateWithAToken = "24f8d7a6/faults.0"
+	// In this state of the cluster home, pve3 is offline, and vm:100 has crashed with the tags prod and team-web.
+	stateWithOwners = "b245259e/faults.1"
+)
 
 func storedStates() []string {
 	return []string{
 		"687bd9d4/faults.0", "687bd9d4/faults.1", "6aba823f/faults.1",
 		stateWithAToken, "24f8d7a6/state-backups.json", "24f8d7a6/state-failover.json", "24f8d7a6/state-service.json",
+		stateWithOwners,
 	}
 }
 
@@ -35,7 +40,7 @@ func storedState(t *testing.T, file string) []byte {
 // continued returns a store after each part has read a saved state, and these parts.
 func continued(t *testing.T, saved []byte) (*Store, collector.Sources) {
 	t.Helper()
-	now := func() time.Time { return time.Date(2027, 1, 8, 13, 0, 0, 0, time.UTC) }
+	now := func() time.Time { return time.Date(2027, 1, 9, 8, 0, 0, 0, time.UTC) }
 	src := tokenSources(t, pve.Config{Endpoints: []string{"https://127.0.0.1:8006"}, Auth: pve.Auth{TokenID: "a@pve!b", TokenSecret: pve.NewSecret("c")}}, now)
 	src.PVE.Nodes.Facts = nodefacts.NewCluster(nil, true, now, slog.New(slog.DiscardHandler))
 
@@ -53,7 +58,8 @@ func TestStoredFilesOpenWhole(t *testing.T) {
 		text := storedState(t, file)
 		s, _ := continued(t, text)
 		for name, one := range s.sections {
-			if one.part == nil && one.data != nil && name != nodeFacts { // a Record has no part
+			hasNoPart := name == nodeFacts || name == alertsFile || name == ofCluster
+			if one.part == nil && one.data != nil && !hasNoPart {
 				t.Errorf("%s: no part reads the section %s", file, name)
 			}
 		}
@@ -89,5 +95,62 @@ func TestEachStoredKindOfOpenFaultsCountsAgain(t *testing.T) {
 		if counts[kind] == 0 {
 			t.Errorf("no stored fault is of the kind %s", kind)
 		}
+	}
+}
+
+func TestAStoredStateIsOnlyOfItsCluster(t *testing.T) {
+	s, _ := continued(t, storedState(t, stateWithOwners))
+	if s.SetCluster(membersOf("lab:pve1")) || s.SetCluster(membersOf("home:pve7")) || !s.SetCluster(membersOf("home:pve2")) {
+		t.Error("the state is not that of the cluster home with pve2")
+	}
+}
+
+// continueFrom restarts the exporter with a stored state, and with the collectors that follow the guests.
+func (s *tokenSite) continueFrom(file string) {
+	s.store = mustOpen(s.t, string(storedState(s.t, file)))
+	src := tokenSources(s.t, s.config, s.now)
+	var err error
+	src.Faults, err = s.store.NewTracker(s.now())
+	s.must(err, s.store.Continue(&src, s.now))
+
+	options := collector.Options{Timeout: time.Minute, Log: slog.New(slog.DiscardHandler), Now: s.now}
+	s.exporter, err = collector.NewExporter([]collector.Spec{collector.PVESpec(), collector.FaultsSpec()}, src, options)
+	s.must(err)
+}
+
+// In the simulator, the guest has another name and other tags.
+func TestStoredOwnersKeepTheLabelsOfAnAlert(t *testing.T) {
+	site := newTokenSite(t)
+	site.sim.SetConfig(100, "onboot", "1")
+	site.sim.SetConfig(100, "tags", "other")
+	site.sim.KillGuest(100)
+	site.sim.Advance(time.Minute)
+	site.continueFrom(stateWithOwners)
+
+	site.scrapeForAMinute()
+	families, err := site.exporter.Scrape(t.Context(), collector.Filter{}).Gather()
+	site.must(err)
+	var labels []string
+	for s := range collector.NewFacts(families).Each("quorate_alert_value") {
+		if s.Label("alert") == "GuestDown" {
+			labels = append(labels, s.Label("name"), s.Label("tags"))
+		}
+	}
+	if want := []string{"shop", "prod;team-web"}; !slices.Equal(labels, want) {
+		t.Errorf("GuestDown has the labels %q, want %q", labels, want)
+	}
+}
+
+func TestTheStoredLastAnswerIsShownWhileNoNodeAnswers(t *testing.T) {
+	site := newTokenSite(t)
+	site.must(site.sim.SetNodeDown(1, true))
+	site.continueFrom(stateWithOwners)
+
+	scrape := site.exporter.Scrape(t.Context(), collector.Filter{})
+	_, err := scrape.Gather()
+	site.must(err)
+	state, _ := scrape.State(site.now())
+	if last := state.LastAnswer; last == nil || state.Name != "home" || len(last.Problems) != 5 || last.Problems[0].Sentence != "pve3 is offline" {
+		t.Errorf("the cluster %q has the last answer %+v", state.Name, last)
 	}
 }

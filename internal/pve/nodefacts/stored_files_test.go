@@ -21,9 +21,10 @@ func (frozenStore) SaveLater([]byte)      {}
 func (frozenStore) LoadNote() []byte      { return nil }
 func (frozenStore) SaveNote([]byte) error { return nil }
 
-// In this state, smartctl hangs on pve2, and pve1 has a failing disk and a degraded pool.
-func TestStoredFactsOpenWhole(t *testing.T) {
-	_, text, _ := bytes.Cut(storedfiles.Read(t, "24f8d7a6/faults.0"), []byte("\n")) // the first line has the checksum
+// openWhole returns a reader that continues from a stored state at a time. It fails the test if a value is lost.
+func openWhole(t *testing.T, file string, at time.Time) *Cluster {
+	t.Helper()
+	_, text, _ := bytes.Cut(storedfiles.Read(t, file), []byte("\n")) // the first line has the checksum
 	var state struct {
 		Sections struct{ NodeFacts json.RawMessage }
 	}
@@ -31,8 +32,7 @@ func TestStoredFactsOpenWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	now := func() time.Time { return time.Date(2027, 1, 8, 12, 52, 0, 0, time.UTC) }
-	c := NewCluster(nil, true, now, slog.New(slog.DiscardHandler))
+	c := NewCluster(nil, true, func() time.Time { return at }, slog.New(slog.DiscardHandler))
 	if err := c.Keep(frozenStore(state.Sections.NodeFacts)); err != nil {
 		t.Fatal(err)
 	}
@@ -47,9 +47,22 @@ func TestStoredFactsOpenWhole(t *testing.T) {
 			t.Errorf("the key %s is no longer stored", key)
 		}
 	}
+	return c
+}
 
+// In this state, smartctl hangs on pve2, and pve1 has a failing disk and a degraded pool.
+func TestStoredFactsOpenWhole(t *testing.T) {
+	c := openWhole(t, "24f8d7a6/faults.0", time.Date(2027, 1, 8, 12, 52, 0, 0, time.UTC))
 	c.Observe([]Node{{Name: "pve2", Online: true, Uptime: 4100}})
 	if hangs := c.Hangs(); len(hangs) != 1 || !strings.Contains(hangs[0].Repair(), "--pve.skip-smart") {
 		t.Errorf("want the hang of smartctl on pve2, got %v", hangs)
+	}
+}
+
+func TestAStoredTimeoutIsNotRepeated(t *testing.T) {
+	c := openWhole(t, "b245259e/faults.1", time.Date(2027, 1, 9, 7, 7, 0, 0, time.UTC))
+	c.Observe([]Node{{Name: "pve2", Online: true, Uptime: 4992}})
+	if hangs := c.Hangs(); len(hangs) != 1 || hangs[0].Fact != "thin pools" || hangs[0].IsRepeated {
+		t.Errorf("want the hang of lvs on pve2, got %v", hangs)
 	}
 }

@@ -39,3 +39,21 @@ func TestAStoredNoSecureStillCounts(t *testing.T) {
 	expect(t, w, plainApply, operation.ExitOK)
 	wantSecure(t, w, false)
 }
+
+// The cluster file is the import of the cluster after the plan.
+func TestAStoredPlanAndClusterFileWithAContainerAgree(t *testing.T) {
+	w := busyWorld(t, pvesim.V93)
+	imported := parseFile(t, string(stored.Read(t, "b245259e/cluster.yaml")))
+	w.Spec = imported
+	expect(t, w, verifyFile, operation.ExitVerify, "create HA resource ct:201 (dns) (max_relocate 2, max_restart 3)", "vm:100,ct:201")
+
+	w.Spec = busyFile(t, "  backup:", "  containers: [{vmid: 201, ha: {group: web, maxRestart: 3, maxRelocate: 2}}]\n  backup:")
+	saved, err := engine.ReadPlan(bytes.NewReader(stored.Read(t, "b245259e/plan.json")))
+	must(t, err)
+	s, _, _ := newSession(t, w, provision.FormatText)
+	_, err = s.Apply(t.Context(), saved)
+	must(t, err)
+
+	w.Spec = imported
+	expect(t, w, verifyFile, operation.ExitOK)
+}
