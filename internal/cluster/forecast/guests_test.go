@@ -205,6 +205,8 @@ func TestAFenceThatHasBegunEndsBeforeHAIsDisarmed(t *testing.T) {
 		s := clustertest.WithGuest("", nil)
 		s.Nodes[0].Online = false
 		s.HA.Arming = pve.HADisarming
+		s.HA.Master = "pve2" // it has survived
+		s.HA.Updated = s.At
 		s.HA.Services[0].State = state
 		if got := Outlooks(s)["vm:100"]; got.Outcome != want {
 			t.Errorf("in the state %s: got %+v, want %s", state, got, want)

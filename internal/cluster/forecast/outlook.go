@@ -191,7 +191,8 @@ func restartAt(s cluster.State, v pve.HAService, began time.Time) time.Time {
 // managerStoppedBefore reports whether HA is inactive for another reason than the loss of the node. Either the node of the last master is
 // not offline, or the master had stopped writing its status well before the loss.
 func managerStoppedBefore(s cluster.State, node string) bool {
-	if s.WhyHAIsInactive() == "" {
+	isEndingFences := s.HA.Arming == pve.HADisarming && s.At.Sub(s.HA.Updated) <= pve.HADeadAfter
+	if s.WhyHAIsInactive() == "" || isEndingFences {
 		return false
 	}
 	return !s.IsOffline(s.HA.Master) || s.LostAt(node).Sub(s.HA.Updated) > pve.HADeadAfter
