@@ -123,7 +123,7 @@ func printFirewallAdvice(ctx context.Context, w io.Writer, s *provisionSession) 
 	printText(w, "%s", advice)
 }
 
-// rotateCAFlag adds --rotate-ca. Each command that can give a node a certificate needs it.
+// rotateCAFlag adds --rotate-ca. Each command that can give a node a certificate has it.
 func rotateCAFlag(c *kingpin.CmdClause) *bool {
-	return c.Flag("rotate-ca", "Create a new CA for the exporters. With TLS, a node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/guides/tls.md describes it.").Bool()
+	return c.Flag("rotate-ca", "Create a new CA for the exporters. Browsers need this to accept a node with a new name or address; Prometheus does not. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/guides/tls.md describes it.").Bool()
 }

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// newCA returns a CA that can sign only for the names and the addresses of the given nodes, and only for TLS servers. People import the CA
-// into their browsers, and its key is on each node and in the backups. Without these limits, a stolen key could impersonate any site.
+// newCA returns a CA that can sign only for ServerName and the names and addresses of the given nodes, and only for TLS servers. People
+// import the CA into their browsers, and its key is on each node and in the backups. Without these limits, a stolen key could impersonate
+// any site.
 func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err error) {
 	// With the time in the name, people can distinguish an old CA from the new one in their browser's list.
 	name := "Quorate CA of " + cluster + " " + now.UTC().Format(time.DateTime)
@@ -61,20 +62,28 @@ func (s Secrets) authority() (*x509.Certificate, crypto.PrivateKey, error) {
 // SignsAnyName reports whether the CA has no name constraints. Earlier releases made such CAs.
 func (s Secrets) SignsAnyName() bool {
 	ca, _, err := s.authority()
-	return err == nil && len(ca.PermittedDNSDomains) == 0
+	return err == nil && isUnlimited(ca)
 }
 
-// Covers reports whether clients accept a certificate of the CA for the name and the address of a node.
+// Covers reports whether the CA can sign the name and the address of a node. Only browsers need that: programs verify ServerName.
 func (s Secrets) Covers(n Node) bool {
-	if s.SignsAnyName() {
-		return true
-	}
 	ca, _, err := s.authority()
-	if err != nil || !slices.Contains(ca.PermittedDNSDomains, strings.ToLower(n.Name)) {
+	return err == nil && permitsName(ca, n) && (!n.Addr.IsValid() || permitsAddress(ca, n))
+}
+
+func permitsName(ca *x509.Certificate, n Node) bool {
+	return isUnlimited(ca) || slices.Contains(ca.PermittedDNSDomains, strings.ToLower(n.Name))
+}
+
+// permitsAddress is false for a node whose address is unknown.
+func permitsAddress(ca *x509.Certificate, n Node) bool {
+	if !n.Addr.IsValid() {
 		return false
 	}
-	return !n.Addr.IsValid() || slices.ContainsFunc(ca.PermittedIPRanges, func(r *net.IPNet) bool { return r.Contains(n.ip()) })
+	return isUnlimited(ca) || slices.ContainsFunc(ca.PermittedIPRanges, func(r *net.IPNet) bool { return r.Contains(n.ip()) })
 }
+
+func isUnlimited(ca *x509.Certificate) bool { return len(ca.PermittedDNSDomains) == 0 }
 
 // Trusted returns the certificates that clients must trust, as PEM. The current CA is first, because a browser may import only the first
 // certificate of a file.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -181,12 +182,63 @@ func TestTheKeyOfTheCACannotPoseAsAnotherSite(t *testing.T) {
 	}
 }
 
-func TestANodeThatTheCADoesNotCoverGetsNoCertificate(t *testing.T) {
+func TestANodeThatIsNewerThanTheCAGetsTheNamesThatTheCAPermits(t *testing.T) {
 	s := secretsFor(t, nodeAt("pve1", "10.0.0.11"))
-	for _, n := range []Node{nodeAt("pve2", "10.0.0.11"), nodeAt("pve1", "10.0.0.12"), nodeAt("pve1", "2001:db8::1"), {Name: "a.pve1"}} {
-		if _, err := s.Files(n, password, new(Hashes), time.Now()); s.Covers(n) || !strings.Contains(fmt.Sprint(err), "--rotate-ca") {
-			t.Errorf("%s: %v", n, err)
-		}
+	for name, c := range map[string]struct {
+		node              Node
+		accepted, refused []string
+	}{
+		"a new node":         {nodeAt("pve4", "10.0.0.14"), nil, []string{"pve4", "10.0.0.14"}},
+		"a new name":         {nodeAt("pve2", "10.0.0.11"), []string{"10.0.0.11"}, []string{"pve2"}},
+		"a new address":      {nodeAt("pve1", "2001:db8::1"), []string{"pve1"}, []string{"2001:db8::1"}},
+		"a name with a dot":  {Node{Name: "a.pve1"}, nil, []string{"a.pve1"}},
+		"an unknown address": {Node{Name: "pve4"}, nil, []string{"pve4"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if s.Covers(c.node) {
+				t.Error("the CA covers the node")
+			}
+			stored := keyPairOf(t, s, c.node)
+			if !s.isValidFor(stored, c.node, time.Now()) {
+				t.Error("the next run would replace the certificate")
+			}
+			yearly, err := new(Renewer).KeyPair(stored, time.Now(), readable(s))
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			withEachClient(t, func(t *testing.T, verify verifier) {
+				for _, host := range append(c.accepted, ServerName) {
+					if err := errors.Join(verify(t, s.CA, stored, host), verify(t, s.CA, yearly, host)); err != nil {
+						t.Errorf("as %s: %v", host, err)
+					}
+				}
+				for _, host := range c.refused {
+					if verify(t, s.CA, yearly, host) == nil {
+						t.Errorf("the certificate is valid for %s", host)
+					}
+				}
+			})
+		})
+	}
+}
+
+// The new CA covers the node, but the user's Prometheus may not have it yet.
+func TestANewNodeKeepsItsCertificateUntilTheOldCAIsDropped(t *testing.T) {
+	first, added := nodeAt("pve1", "10.0.0.11"), nodeAt("pve4", "10.0.0.14")
+	old := secretsFor(t, first)
+	keyPair := keyPairOf(t, old, added)
+	next, err := old.WithNewCA("home", []Node{first, added}, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !next.isValidFor(keyPair, added, time.Now()) {
+		t.Error("the certificate is replaced while the old CA is trusted")
+	}
+
+	next.OldCAs = ""
+	if next.isValidFor(keyPair, added, time.Now()) {
+		t.Error("the certificate stays after the old CA was dropped")
 	}
 }
 

@@ -36,13 +36,13 @@ func (s Secrets) KeyPair(n Node, now time.Time) (File, error) {
 }
 
 // issue returns a new certificate of a node, followed by its key.
+//
+// The certificate has the name and the address of the node only if the CA permits them. A client refuses the whole certificate if one of
+// its names is outside the constraints of the CA, even if it asks only for ServerName. So a node that is newer than the CA needs no new CA.
 func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 	ca, caKey, err := s.authority()
 	if err != nil {
 		return nil, err
-	}
-	if !s.Covers(n) {
-		return nil, errors.New("the CA is limited to other names and addresses: run `quorate setup --rotate-ca`")
 	}
 
 	template := &x509.Certificate{
@@ -51,9 +51,12 @@ func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 		NotAfter:    now.Add(certificateLifetime),
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames:    []string{n.Name, ServerName},
 	}
-	if n.Addr.IsValid() {
+	if permitsName(ca, n) {
+		template.DNSNames = []string{n.Name}
+	}
+	template.DNSNames = append(template.DNSNames, ServerName)
+	if permitsAddress(ca, n) {
 		template.IPAddresses = []net.IP{n.ip()}
 	}
 
@@ -84,8 +87,8 @@ func sign(template, ca *x509.Certificate, caKey crypto.PrivateKey) (cert, key []
 	return cert, key, nil
 }
 
-// isValidFor reports whether the certificate in keyPair can stay on the node n. It must be from a trusted CA, have the name and the address
-// of the node, and have at least a third of its lifetime left.
+// isValidFor reports whether the certificate in keyPair can stay on the node n. It must be from a trusted CA, be made for this node, have
+// its address if the CA permits that, and have at least a third of its lifetime left.
 func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	pair, err := tls.X509KeyPair(keyPair, keyPair)
 	if err != nil {
@@ -101,6 +104,18 @@ func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	}
 	if pair.Leaf.Subject.CommonName != n.Name {
 		return false
+	}
+
+	ca, _, err := s.authority()
+	if err != nil {
+		return false
+	}
+	// A certificate of an old CA stays until that CA is dropped, because the user's Prometheus may not trust the new one yet.
+	if pair.Leaf.CheckSignatureFrom(ca) != nil {
+		return true
+	}
+	if n.Addr.IsValid() && !permitsAddress(ca, n) {
+		return len(pair.Leaf.IPAddresses) == 0 // otherwise it has an earlier address of the node
 	}
 	return !n.Addr.IsValid() || pair.Leaf.VerifyHostname(n.Addr.WithZone("").String()) == nil
 }

@@ -39,7 +39,7 @@ const (
 const (
 	// User is the login for people and for Grafana.
 	User = "admin"
-	// ServerName is in the certificate of each node. Programs verify this name, so a new address does not stop the monitoring.
+	// ServerName is in the certificate of each node. Programs verify this name, so a new node or address needs no new CA for them.
 	ServerName = "quorate-exporter"
 	// Flag makes an exporter use the files.
 	Flag = "--web.config.file=" + WebConfig
@@ -56,7 +56,7 @@ type Secrets struct {
 	Login string `json:"login"`
 }
 
-// NewSecrets returns the secrets for a cluster that has none. The CA can sign only for these nodes.
+// NewSecrets returns the secrets for a cluster that has none. The CA covers only these nodes.
 func NewSecrets(cluster string, nodes []Node, now time.Time) (Secrets, error) {
 	cert, key, err := newCA(cluster, nodes, now)
 	return Secrets{Version: 1, CA: string(cert), CAKey: string(key), Login: NewPassword() + NewPassword()}, err

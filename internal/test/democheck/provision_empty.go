@@ -135,10 +135,9 @@ func addMonitoring(t *testing.T, d *Demo) {
 	d.typed(t, "quorate provision apply --yes -f package.yaml").Want(t, 0, "0 changes made")
 }
 
-// addSpareMachine gives --rotate-ca, because an earlier entry may have installed exporters with TLS.
 func addSpareMachine(t *testing.T, d *Demo) {
 	builtClusterFile(t, d)
 	line := regexp.MustCompile(`quorate node add .*`).FindString(d.Lab.EmptyText())
-	d.typed(t, line+" --yes --rotate-ca").Want(t, 0, "pve4: join the cluster")
+	d.typed(t, line+" --yes").Want(t, 0, "pve4: join the cluster")
 	d.typed(t, "corosync-quorumtool -s").Want(t, 0, "Total votes: 4", "pve4")
 }

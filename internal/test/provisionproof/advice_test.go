@@ -241,17 +241,6 @@ func TestTheAdviceAgainstASetupWorks(t *testing.T) {
 		run = onlyOn("pve1", rotate)
 		advice.Follow(t, "all nodes need the new one", attempt(t, w, &run), func(advice.Reason) { run = rotate })
 	})
-	t.Run("a node that the CA does not cover", func(t *testing.T) {
-		w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, monitored), pvesim.V93)
-		w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, monitored)
-		apply(t, w)
-		expect(t, w, secure, operation.ExitOK)
-		w.Spec = smallFile(t, pvesim.V93, 4, oneOSD, monitored)
-		var run command = plainApply
-		advice.Follow(t, "the CA of the exporters is limited", attempt(t, w, &run), func(r advice.Reason) {
-			run = applyWith(func(s *provision.Session) { s.RotateCA = r.Names("--rotate-ca") })
-		})
-	})
 	t.Run("the user's own TLS", func(t *testing.T) {
 		w := begin(t)
 		w.Fake.SetFile(1, packaging.FlagsFile, "ARGS=--web.config.file=/etc/web.yml\n")

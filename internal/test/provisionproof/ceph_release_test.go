@@ -37,7 +37,7 @@ func threeOfFour(t *testing.T, release, fourthHas string) *World {
 	}
 	t.Cleanup(w.Fake.Close)
 	w.Spec = parse("    release: squid\n", "")
-	w.Spec.Spec.Monitoring.Exporter.Secure = new(false) // with TLS, the fourth node would need --rotate-ca
+	w.Spec.Spec.Monitoring.Exporter.Secure = new(false) // these tests are not about TLS
 	apply(t, w)
 	w.Spec = four
 	return w

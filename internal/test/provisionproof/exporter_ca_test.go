@@ -166,27 +166,71 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 	}
 }
 
-func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
-	testkit.Slow(t)
+// threeOfFourWithTLS builds a cluster with TLS beside a fourth machine, which is then in w.Spec too. It returns the CA.
+func threeOfFourWithTLS(t *testing.T) (w *World, ca string) {
+	t.Helper()
 	all := smallFile(t, pvesim.V93, 4, oneOSD, monitored)
-	w := machinesFor(t, all, pvesim.V93)
+	w = machinesFor(t, all, pvesim.V93)
 	w.Spec = smallFile(t, pvesim.V93, 3, oneOSD, monitored)
 	apply(t, w)
 	expect(t, w, monitoringWith(steps.Flags{Secure: new(true)}), operation.ExitOK)
 
-	old := output(t, w, 1, "cat "+secure.CAFile)
-
 	w.Spec = all
-	refused(t, w, plainApply, "cannot create a certificate for pve4 at 10.0.10.14", "--rotate-ca")
+	return w, output(t, w, 1, "cat "+secure.CAFile)
+}
+
+// wantTrusted checks that the pagers read all four nodes, and that a Prometheus with some CAs does.
+func wantTrusted(t *testing.T, w *World, trusted string) {
+	t.Helper()
+	must(t, monitoringGaps(w, 4))
+	for node := 1; node <= 4; node++ {
+		if err := refusal(w, trusted, node, secure.ServerName); err != nil {
+			t.Errorf("the user's Prometheus cannot read pve%d: %v", node, err)
+		}
+	}
+}
+
+func TestANewNodeOrAddressNeedsANewCAOnlyForBrowsers(t *testing.T) {
+	testkit.Slow(t)
+	const browsersWarn = "browsers warn of the certificate of "
+	w, old := threeOfFourWithTLS(t)
+	setup := monitoringWith(steps.Flags{})
+
+	expect(t, w, addNode(4, 3, ""), operation.ExitOK, browsersWarn+"pve4 at 10.0.10.14", "has no target for pve4, add one")
+	wantTrusted(t, w, old)
+	if have := output(t, w, 4, "cat "+secure.CAFile); have != old {
+		t.Errorf("pve4 trusts\n%s", have)
+	}
+	if o := expect(t, w, setup, operation.ExitOK, "Nothing to change"); strings.Contains(o.said, browsersWarn) {
+		t.Errorf("the next run repeats the note:\n%s", o.said)
+	}
+
+	w.Spec.Spec.Nodes[1].Management = netip.MustParseAddr("10.0.10.22")
+	expect(t, w, setup, operation.ExitOK)
+	wantTrusted(t, w, old)
+
+	// Until the user has copied the new CA and dropped the old one, no run may give a node a certificate from the new one.
+	expect(t, w, monitoringWith(steps.Flags{RotateCA: true}), operation.ExitOK)
+	expect(t, w, setup, operation.ExitOK, "Nothing to change")
+	wantTrusted(t, w, old)
+
+	expect(t, w, monitoringWith(steps.Flags{DropOldCA: true}), operation.ExitOK)
+	next := output(t, w, 1, "cat "+secure.CAFile)
+	wantTrusted(t, w, next)
+	must(t, errors.Join(refusal(w, next, 4, "pve4"), refusal(w, next, 4, "10.0.10.14"), refusal(w, next, 2, "10.0.10.22")))
+}
+
+func TestANodeCanJoinWithANewCA(t *testing.T) {
+	testkit.Slow(t)
+	w, old := threeOfFourWithTLS(t)
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		s.RotateCA = true
 		return s.Plan(ctx, "", false)
 	}, operation.ExitOK, "--rotate-ca` makes these changes")
-	refused(t, w, addNode(4, 3, ""), "cannot create a certificate for pve4 at 10.0.10.14", "--rotate-ca")
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		s.RotateCA = true
 		return addNode(4, 3, "")(ctx, s)
-	}, operation.ExitOK, "add pve4 to their targets", "Then: run `quorate setup --drop-old-ca`")
+	}, operation.ExitOK, "has no target for pve4", "again to your browsers", "Then: run `quorate setup --drop-old-ca`")
 	must(t, monitoringGaps(w, 4))
 	must(t, refusal(w, old, 1, secure.ServerName)) // the user's Prometheus still reads the other nodes
 	for _, host := range []string{"pve4", "10.0.10.14"} {
@@ -195,9 +239,8 @@ func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
 
 	// A new address, while the first replacement is not finished.
 	w.Spec.Spec.Nodes[1].Management = netip.MustParseAddr("10.0.10.22")
-	refused(t, w, monitoringWith(steps.Flags{}), "pve2 at 10.0.10.22", "--rotate-ca")
-	refused(t, w, monitoringWith(steps.Flags{DropOldCA: true}), "pve2 at 10.0.10.22", "--rotate-ca")
-	expect(t, w, monitoringWith(steps.Flags{RotateCA: true}), operation.ExitOK)
+	expect(t, w, monitoringWith(steps.Flags{RotateCA: true}), operation.ExitOK, "create a new CA")
 	must(t, monitoringGaps(w, 4))
+	expect(t, w, monitoringWith(steps.Flags{DropOldCA: true}), operation.ExitOK)
 	must(t, refusal(w, output(t, w, 1, "cat "+secure.CAFile), 2, "10.0.10.22"))
 }

@@ -70,7 +70,6 @@ func allNodesHave(t *testing.T, w *World, path, want string) {
 func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 	const withPager = onlyExporter + "    pager: {nodes: [pve1, pve2, pve3], notify: [me@example.com]}\n"
 	omitMonitoring := func(s *provision.Session) { s.Spec.Spec.Monitoring = spec.Monitoring{} }
-	rotateCA := func(s *provision.Session) { s.RotateCA = true }
 
 	for name, tt := range map[string]struct {
 		monitoring string
@@ -79,7 +78,7 @@ func TestInstallAloneDoesWhatSetupDoes(t *testing.T) {
 		"a new cluster":                 {onlyExporter, []command{applyEdited()}},
 		"Ceph is added later":           {onlyExporter, []command{applyEdited(omitCeph), applyEdited()}},
 		"Ceph is not in the file":       {onlyExporter, []command{applyEdited(omitMonitoring), applyEdited(omitCeph)}},
-		"another workstation adds pve4": {withPager, []command{applyEdited(omitLastNode), applyEdited(rotateCA)}},
+		"another workstation adds pve4": {withPager, []command{applyEdited(omitLastNode), applyEdited()}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := machinesFor(t, smallFile(t, pvesim.V93, 4, oneOSD, tt.monitoring), pvesim.V93)

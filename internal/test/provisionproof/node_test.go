@@ -50,7 +50,7 @@ func busyCluster(t *testing.T, v pvesim.Version, members, machines int, more str
 	all := smallFile(t, v, machines, oneOSD, monitored+more)
 	w := machinesFor(t, all, v)
 	w.Spec = smallFile(t, v, members, oneOSD, monitored+more)
-	w.Spec.Spec.Monitoring.Exporter.Secure = new(false) // with TLS, a further node would need --rotate-ca
+	w.Spec.Spec.Monitoring.Exporter.Secure = new(false) // these tests are not about TLS
 	apply(t, w)
 	w.Spec = all
 	for _, g := range []pvesim.Guest{

@@ -159,7 +159,8 @@ func planExporters(o *op.Op) (changes []engine.Change, err error) {
 	nodesChange := len(ofNodes) > 0
 	opening := planOpenAccess(o, want.security, nodesChange)
 	caNote := unlimitedCANote(o.Env, want.security, nodesChange)
-	return slices.Concat(changes, ofNodes, opening, caNote, targets), nil
+	browserNote := uncoveredNodesNote(o.Env, want.security, nodesChange)
+	return slices.Concat(changes, ofNodes, opening, caNote, browserNote, targets), nil
 }
 
 // fileChange returns the change that writes or replaces a file. have is the present content or checksum of the file, or "" if the file does

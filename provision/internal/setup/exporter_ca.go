@@ -20,7 +20,7 @@ import (
 // caPath identifies the CA in a plan. It is not the path of a file.
 const caPath = "secure/ca"
 
-// certificateOwner returns the name and the address that the certificate of a node must have.
+// certificateOwner returns the name and the address of a node for its certificate.
 func certificateOwner(e *op.Env, node string) secure.Node {
 	n, _ := e.Spec.Node(node)
 	return secure.Node{Name: node, Addr: n.Management}
@@ -33,7 +33,7 @@ func certificateOwners(e *op.Env) (all []secure.Node) {
 	return all
 }
 
-// planCA plans the replacement of the CA, and refuses each node whose name or address is outside the name constraints of the CA.
+// planCA plans the replacement of the CA.
 //
 // The changes of the replacement leave the field Node empty, because each stage must reach all nodes before the next stage begins. If they
 // had a Node, the engine would make all changes of one node before it begins with the next node.
@@ -51,18 +51,15 @@ func planCA(o *op.Op, s securityState) ([]engine.Change, error) {
 		return nil, nil
 	}
 
-	refusals := refuseUncovered(o.Env, s.secrets)
 	isRotating := s.secrets.OldCAs != ""
-	needsNewCA := !isRotating || len(refusals) > 0 // an unfinished rotation starts again only if its new CA does not cover all nodes
+	// An unfinished rotation starts again only if its new CA does not cover all nodes.
+	needsNewCA := !isRotating || len(uncoveredNodes(o.Env, s.secrets)) > 0
 	if o.RotateCA && needsNewCA {
 		create := engine.Change{
 			Path: caPath, From: "old", To: "old and new", Action: engine.Update, Do: o.Do(createNextCA),
 			Text: "create a new CA for the names and addresses of " + strings.Join(o.Names(), ", ") + ", and let all nodes trust both CAs",
 		}
 		return []engine.Change{create, unfinishedRotation()}, nil
-	}
-	if len(refusals) > 0 {
-		return refusals, nil
 	}
 
 	changes, err := planTrust(o, s.secrets)
@@ -79,16 +76,31 @@ func planCA(o *op.Op, s securityState) ([]engine.Change, error) {
 	}), nil
 }
 
-// refuseUncovered returns a forbidden change for each node whose name or address is outside the name constraints of the CA.
-func refuseUncovered(e *op.Env, s secure.Secrets) (refusals []engine.Change) {
+// uncoveredNodes returns the nodes whose name or address is outside the name constraints of the CA.
+func uncoveredNodes(e *op.Env, s secure.Secrets) (uncovered []string) {
 	for _, n := range certificateOwners(e) {
 		if !s.Covers(n) {
-			c := engine.Change{Node: n.Name, Path: caPath, Text: "create a certificate for " + n.String()}
-			refusals = append(refusals, op.Forbidden(c, "the CA of the exporters is limited to the names and addresses that the nodes had "+
-				"when it was created; use --rotate-ca to create a new CA, see docs/guides/tls.md"))
+			uncovered = append(uncovered, n.String())
 		}
 	}
-	return refusals
+	return uncovered
+}
+
+// uncoveredNodesNote returns a note if browsers refuse the certificate of a node. A new CA is optional, so the note is shown only in a plan
+// that changes nodes anyway.
+func uncoveredNodesNote(e *op.Env, s securityState, nodesChange bool) []engine.Change {
+	if !nodesChange || e.RotateCA || s.secrets.CA == "" {
+		return nil
+	}
+	uncovered := uncoveredNodes(e, s.secrets)
+	if len(uncovered) == 0 {
+		return nil
+	}
+	return []engine.Change{{
+		Path: caPath + "/names", Action: engine.Noop,
+		Text: "browsers warn of the certificate of " + strings.Join(uncovered, ", ") + ": the CA is limited to the earlier names and addresses",
+		Note: "Prometheus needs no new CA. For browsers, `quorate setup --rotate-ca` creates one; see docs/guides/tls.md",
+	}}
 }
 
 // unfinishedRotation returns the note that the user still has to run --drop-old-ca.
@@ -97,7 +109,7 @@ func unfinishedRotation() engine.Change {
 		Path: caPath + "/old", Action: engine.Noop,
 		Text: "the old CA of the exporters stays trusted until you run `quorate setup --drop-old-ca`",
 		Note: "before that, copy the new " + secure.CAFile + " to your browsers, your own Prometheus and Grafana; " +
-			"they need it at once for a node with a new name or address",
+			"they need it at once for a node that joins meanwhile",
 	}
 }
 
