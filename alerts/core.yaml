@@ -947,7 +947,7 @@ groups:
             Or start its container. If it runs, see the page Targets of Prometheus.
             {{- else -}}
             The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is unknown.
-            With only an API token, the token or a certificate can also be the cause: see the exporter's status page.
+            A certificate, password or token can also be the cause: see the page Targets of Prometheus, or with a token the exporter's status page.
             First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
@@ -983,6 +983,24 @@ groups:
             The exporter at {{ $labels.instance }} does not answer, so most alerts about the guests of its node cannot fire.
             First step: If the node is up, run `systemctl restart quorate` there, or `quorate setup` if it is new. This does not affect guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
+
+      # A node is in the cluster, or reboots, and no target has answered as that node in the last day. Such a target can also be down,
+      # which QuorateDown reports, so there must be fewer targets than nodes too. An exporter with only a token has none of these metrics.
+      - alert: NodeNotMonitored
+        expr: |
+          last_over_time((group by (cluster, node) (corosync_member_up and max_over_time(corosync_member_up[20m]) == 1)
+            unless on (cluster, node) (last_over_time(quorate_node_info[1d]) and on (cluster, job, instance) up)
+            unless on (cluster, node) quorate_alert_excused{alert="NodeNotMonitored"}
+            and on (cluster) count by (cluster) (up and on (cluster, job) corosync_member_up)
+              < max by (cluster) (count by (cluster, instance) (corosync_member_up)))[80s:15s])
+        for: 30m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: Prometheus does not monitor node {{ $labels.node }}
+          description: >-
+            Node {{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.
+            First step: Run `quorate setup` on any node, which prints the scrape job with {{ $labels.node }}. Put that job into prometheus.yml.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
 
       # An exporter is older than this file. The label node is as in QuorateDown.
       - alert: QuorateExporterTooOld

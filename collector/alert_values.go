@@ -25,7 +25,7 @@ var (
 		"The limit for the series of quorate_alert_value with the same labels, as a ratio or in seconds. Infinite for an excused object.",
 		"alert", "id", "model", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
 	alertExcused = NewGauge("quorate_alert_excused",
-		"1 if the alerts file excuses QuorateDown for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
+		"1 if the alerts file excuses QuorateDown or NodeNotMonitored for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
 		"alert", "node")
 	alertsFileMistake = NewGauge("quorate_alerts_file_mistake_line",
 		"The line of the alerts file that has a mistake, or 0 if the whole file cannot be read. Absent if the file is good.")
@@ -248,8 +248,10 @@ func labelKey(pairs []*dto.LabelPair) string {
 // addExcusesForPrometheus adds the excuses of the faults that no exporter can see.
 func (a AlertScrape) addExcusesForPrometheus(m *Metrics) {
 	for _, node := range a.nodes {
-		if a.spares[node] == 1 || a.settings.Excuses("QuorateDown", normal.Object{Node: node}) {
-			m.Add(alertExcused, 1, "QuorateDown", node)
+		for _, alert := range []string{"QuorateDown", "NodeNotMonitored"} {
+			if a.spares[node] == 1 || a.settings.Excuses(alert, normal.Object{Node: node}) {
+				m.Add(alertExcused, 1, alert, node)
+			}
 		}
 	}
 	if a.settings.Excuses("QuorateClustersMixed", normal.Object{}) {

@@ -84,7 +84,7 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.
+          description: All nodes are down, or Prometheus cannot reach them, or it lacks their current CA or password. The state of the guests is unknown. No other alert of this cluster can fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
           summary: No node of the cluster answers{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -100,7 +100,7 @@ groups:
         short: No node answers Prometheus
         title: 'No node of the cluster answers'
         end: the nodes answer again
-        description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
+        description: 'All nodes are down, or Prometheus cannot reach them, or it lacks their current CA or password. The state of the guests is unknown. No other alert of this cluster can fire.'
 
       # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
       - record: quorate:quorum_lost

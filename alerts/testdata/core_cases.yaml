@@ -501,6 +501,56 @@ cases:
     fires:
       QuorateClustersMixed: 5m
 
+  - name: a fourth node is no target
+    series:
+      - 1 quorate_node_info{node="pve1"} = 1
+      - 2 quorate_node_info{node="pve2"} = 1
+      - 123 corosync_member_up{node="pve4"} = 1
+    fires:
+      NodeNotMonitored{node="pve4"}: 30m
+
+  - name: a fourth node is no target and reboots, while the exporter of another node is dead
+    gone: [2]
+    series:
+      - 1 quorate_node_info{node="pve1"} = 1
+      - 2 quorate_node_info{node="pve2"} = 1
+      - 13 corosync_member_up{node="pve4"} = 1x127 0x39 1x80
+      - 13 quorate_node_failed{node="pve4"} = _x128 0x39 stale
+    fires:
+      QuorateDown{instance="pve2:9921", node="pve2"}: 15m15s
+      NodeNotMonitored{node="pve4"}: 30m
+    lasts: 50m
+
+  - name: a fourth node becomes a target after 35 minutes
+    series:
+      - 1 quorate_node_info{node="pve1"} = 1
+      - 2 quorate_node_info{node="pve2"} = 1
+      - 123 corosync_member_up{node="pve4"} = 1
+      - 4 up = _x140 1x100
+      - 4 quorate_node_info{node="pve4"} = _x140 1x100
+    fires:
+      NodeNotMonitored{node="pve4"}: 30m
+    ends: 37m
+
+  - name: a fourth node is a target, but has no exporter yet
+    series:
+      - 1 quorate_node_info{node="pve1"} = 1
+      - 2 quorate_node_info{node="pve2"} = 1
+      - 123 corosync_member_up{node="pve4"} = 1
+      - 4 up = 0
+    fires:
+      QuorateDown{instance="pve4:9921", node="pve4"}: 15m
+    lasts: 35m
+
+  - name: a node is removed together with its target
+    series:
+      - 1 quorate_node_info{node="pve1"} = 1
+      - 2 quorate_node_info{node="pve2"} = 1
+      - 123 corosync_member_up{node="pve4"} = 1x19 stale
+      - 4 up = 1x19 stale
+      - 4 quorate_node_info{node="pve4"} = 1x19 stale
+    ends: 5m
+
   - name: one exporter is of 0.12.0
     series:
       - 3 quorate_core_metrics_version = _x240

@@ -24,7 +24,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'No node of the cluster answers (a)'
-              description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
+              description: 'All nodes are down, or Prometheus cannot reach them, or it lacks their current CA or password. The state of the guests is unknown. No other alert of this cluster can fire.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
       - {eval_time: 10m, alertname: QuorateDown}
       - {eval_time: 10m, alertname: QuorateNoTargets}

@@ -107,7 +107,7 @@ func nodeForms() []form {
 			`Its journal shows no reason: a power loss, a reset or a freeze`,
 			`In the last {P} of its journal, (the node lost quorum|the kernel logged a hardware error)`,
 			`HA did not update the watchdog of {N} for more than {P}`,
-			`All nodes are down, or Prometheus cannot reach them`,
+			`All nodes are down, or Prometheus cannot reach them, or it lacks their current CA or password`,
 			`The cluster has split into ({X} )?parts, and each has quorum`,
 			`Votes are missing`,
 			`The expected votes were lowered( to {X})?, normally with pvecm expected`,

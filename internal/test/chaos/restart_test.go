@@ -43,6 +43,7 @@ func alertsWithoutCases() []missingCase {
 		{"NodeClusterServiceDown", tokenWay, "a token does not have this alert: such a node is offline in the API"},
 		{"QuorateDown", tokenWay, "a token does not have this alert: it has only one exporter"},
 
+		{"NodeNotMonitored", "", ofPrometheus},
 		{"QuorateClustersMixed", "", ofPrometheus},
 		{"QuorateExporterTooOld", "", ofPrometheus},
 		{"QuorateNoTargets", "", ofPrometheus},

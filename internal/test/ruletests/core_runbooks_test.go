@@ -126,7 +126,7 @@ func TestRunbooksOfTheCoreMarkCommandsThatNeedThePackage(t *testing.T) {
 
 func TestTheFirstStepOfACoreRunbookNeedsNoPackage(t *testing.T) {
 	for _, r := range coreAlerts(t) {
-		if r.Alert == "QuorateDown" { // it fires only with the package
+		if r.Alert == "QuorateDown" || r.Alert == "NodeNotMonitored" { // these fire only with the package
 			continue
 		}
 

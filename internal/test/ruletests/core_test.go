@@ -53,6 +53,7 @@ func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 	exceptions := map[string]string{
 		"ClusterUnreachable":     "only Prometheus sees that no exporter answers, or that its targets have vanished",
 		"QuorateClustersMixed":   "only Prometheus sees which exporters have the same label cluster",
+		"NodeNotMonitored":       "only Prometheus sees which nodes are its targets",
 		"GuestDown":              "it holds its alert without quorum, and repeats the labels of its guest for that",
 		"HAFailoverFailed":       "it holds its alert without HA's state, and repeats the labels of its guest for that",
 		"MigrationNotConverging": "it judges a trend, and takes the labels of its guest from another series",
@@ -109,6 +110,7 @@ NodeClusterServiceDown critical quorum node
 NodeDown critical quorum node
 NodeMemoryLow warning hardware node
 NodeNotBack warning quorum node
+NodeNotMonitored warning exporter node
 NodeRebootedUnexpectedly warning boot boot node reason
 NodeServiceDown warning quorum daemon node
 NodeStatusUnknown warning exporter node

@@ -75,7 +75,8 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			alert:   "ClusterUnreachable",
 			summary: "No node of the cluster answers",
 			description: "The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is " +
-				"unknown. With only an API token, the token or a certificate can also be the cause: see the exporter's status page. " +
+				"unknown. A certificate, password or token can also be the cause: see the page Targets of Prometheus, " +
+				"or with a token the exporter's status page. " +
 				"First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.",
 		},
 	} {
