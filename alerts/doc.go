@@ -28,7 +28,7 @@
 // Each group has its own interval, so that the evaluation_interval of a Prometheus does not matter.
 //
 // A runbook page has the sections What to do, Never, Meaning, Confirm (with a command),
-// Likely causes and Over when, in this order.
+// Likely causes and, if its end needs an explanation, Over when, in this order.
 //
 // Recording rules that many files use: quorate:node_up (cluster, node: 1 if the
 // node is a member of the quorate partition, 0 if not, absent while no partition is quorate) and
