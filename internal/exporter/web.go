@@ -29,8 +29,6 @@ type webConfig struct {
 	last      []byte // the configuration that was returned last
 	switching bool   // the warning was logged that turning TLS on or off needs a restart
 	tls       bool   // the first configuration had TLS, so the server listens with TLS
-	protected bool   // the last configuration had TLS or users
-	warned    bool   // the warning about an unfinished file was logged
 	password  string // of the pager
 	hash      []byte // cached, because each bcrypt hash has a new salt and would look like a changed configuration
 }
@@ -53,22 +51,15 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 		return nil, malformedError{err.Error()}
 	}
 
-	// A file that is empty or has lost its users must not replace a configuration with TLS or users. An editor may be saving the file, or
-	// the disk may be full.
-	unfinished := config.Unfinished()
-	if unfinished != nil && w.protected {
-		return nil, malformedError{unfinished.Error()}
+	// A file that is empty or has lost its users must not open the exporter. An editor may be saving the file, or the disk may be full.
+	if err := config.Unfinished(); err != nil {
+		return nil, malformedError{err.Error()}
 	}
 	if w.last == nil { // the first configuration decides whether the server listens with TLS
 		w.tls = config.HasTLS()
 	}
 	if err := w.postponeTLSSwitch(config); err != nil {
 		return nil, err
-	}
-
-	if unfinished != nil && !w.warned {
-		w.warned = true
-		w.log.Warn("the exporter requires no login", "reason", unfinished)
 	}
 
 	extraUsers := map[string]string{}
@@ -90,8 +81,6 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	}
 
 	w.last = text
-	finishedWithTLS := unfinished == nil && config.HasTLS()
-	w.protected = config.HasUsers() || finishedWithTLS
 	return text, nil
 }
 

@@ -12,12 +12,11 @@ import (
 const oneUser = "basic_auth_users:\n  me: $2b$04$9TfO14DRNpd5n5pzCRLBhua9vS0HCqJZWjGuKEWKG4WcBeyutGb9C\n"
 
 func TestAnEmptiedWebConfigurationDoesNotRemoveTheLogin(t *testing.T) {
-	var log strings.Builder
-	w := webConfig{path: filepath.Join(t.TempDir(), "web.yml"), log: slog.New(slog.NewTextHandler(&log, nil))}
+	w := webConfig{path: filepath.Join(t.TempDir(), "web.yml")}
 	for _, step := range []struct {
 		text     string
 		accepted bool
-	}{{"", true}, {oneUser, true}, {"", false}, {"basic_auth_users:\n", false}, {"basic_auth_users: {}\n", true}} {
+	}{{oneUser, true}, {"", false}, {"basic_auth_users:\n", false}, {"basic_auth_users: {}\n", true}} {
 		if err := os.WriteFile(w.path, []byte(step.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -25,8 +24,22 @@ func TestAnEmptiedWebConfigurationDoesNotRemoveTheLogin(t *testing.T) {
 			t.Errorf("%q: %v", step.text, err)
 		}
 	}
-	if strings.Count(log.String(), "requires no login") != 1 || !strings.Contains(log.String(), "line 1: the file is empty") {
-		t.Errorf("log: %s", log.String())
+}
+
+func TestAnEmptiedWebConfigurationIsRefusedAtTheStart(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                    "line 1: the file is empty",
+		"# only a comment\n":  "line 1: the file is empty",
+		"basic_auth_users:\n": "line 1: basic_auth_users has no user",
+		"tls_server_config: {cert: a, key: b}\nbasic_auth_users:\n": "line 2: basic_auth_users has no user",
+	} {
+		w := webConfig{path: filepath.Join(t.TempDir(), "web.yml"), log: slog.New(slog.DiscardHandler)}
+		if err := os.WriteFile(w.path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := w.read(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: the error is %v, want %q", text, err, want)
+		}
 	}
 }
 

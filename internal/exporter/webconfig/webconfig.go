@@ -129,7 +129,7 @@ func (f *File) HasUsers() bool {
 // accepted in both places, because it says that there are no users on purpose.
 func (f *File) Unfinished() error {
 	if len(f.root.Content) == 0 && f.root.Style&yaml.FlowStyle == 0 {
-		return f.errorAt(1, "the file is empty, which means no TLS and no login: write {} if you want that")
+		return f.errorAt(1, "the file is empty, which means no TLS and no login: restore it, or write {} if you want that")
 	}
 	if key, value := entry(f.root, usersSection); key != nil && yamlfile.IsNull(value) {
 		return f.errorAt(key.Line, usersSection+" has no user, which means no login: add a user, or remove the line")
