@@ -70,5 +70,5 @@ receivers:
 
   # Off by default. heartbeat.yaml says how to turn it on.
   - name: heartbeat
-    #webhook_configs: [{url: "https://hc-ping.com/UUID", send_resolved: false}]
+    #discord_configs: [{webhook_url: "https://hc-ping.com/UUID", send_resolved: false}] # unlike a webhook, never logged
 

@@ -99,12 +99,14 @@ func testRoute(receiver string) *yaml.Node {
 	return route
 }
 
+// addHeartbeat uses the receiver for Discord, which posts JSON to any URL. Alertmanager 0.25 logs the URL of a webhook after a failed
+// request, and shows it in its API. With that URL, anybody could send the heartbeat of a machine that is down.
 func (d *Delivery) addHeartbeat(e *entries, theirs, example config) {
 	hooks := yamledit.Sequence()
 	for _, a := range d.Addresses {
 		if a.IsHeartbeat() {
 			hook := &yaml.Node{Kind: yaml.MappingNode}
-			setText(hook, "url", a.URL)
+			setText(hook, "webhook_url", a.URL)
 			setBool(hook, "send_resolved", false)
 			dropTheirLogin(hook, yamledit.Get(theirs.root, "global"))
 			hooks.Content = append(hooks.Content, hook)
@@ -115,7 +117,7 @@ func (d *Delivery) addHeartbeat(e *entries, theirs, example config) {
 	}
 
 	receiver := &yaml.Node{Kind: yaml.MappingNode}
-	yamledit.Set(receiver, "webhook_configs", hooks)
+	yamledit.Set(receiver, "discord_configs", hooks)
 	e.add(receiver, HeartbeatReceiver)
 
 	route := newRoute(HeartbeatReceiver, "alertname = "+pager.HeartbeatAlert, HeartbeatLabel+" = "+HeartbeatSender)

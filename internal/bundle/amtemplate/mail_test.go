@@ -124,7 +124,7 @@ func TestAMailAboutAnAlertOfTheUserHasItsLabels(t *testing.T) {
 func TestTheHeartbeatOfTheExampleKeepsItsPaceInAnotherFile(t *testing.T) {
 	text := string(must(os.ReadFile(examplesDir + "alertmanager.yml")))
 	text = strings.Replace(text, "\n  group_interval: 1m\n", "\n  group_interval: 5m\n", 1)
-	text = regexp.MustCompile(`#( *webhook_configs)`).ReplaceAllString(text, "$1")
+	text = regexp.MustCompile(`#( *discord_configs: \[)`).ReplaceAllString(text, "$1")
 
 	var config struct{ Route yaml.Node }
 	if err := yaml.Unmarshal([]byte(text), &config); err != nil {

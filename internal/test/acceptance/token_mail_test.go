@@ -175,7 +175,7 @@ func TestTheHeartbeatGoesOnlyToItsURL(t *testing.T) {
 	t.Cleanup(service.Close)
 
 	box := &mailbox{}
-	alertmanager := startExampleAlertmanager(t, box, "#webhook_configs", "webhook_configs", "https://hc-ping.com/UUID", service.URL)
+	alertmanager := startExampleAlertmanager(t, box, "#discord_configs: [", "discord_configs: [", "https://hc-ping.com/UUID", service.URL)
 	startMailingPrometheus(t, readExample(t, "heartbeat.yaml"), "", alertmanager)
 	polling.Until(t, "a repeated request", func() bool { return requests.Load() >= 2 })
 

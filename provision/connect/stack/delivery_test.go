@@ -133,6 +133,11 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	got.await(t, "/beat")
 	got.await(t, "/topic urgent", "No node that answers has quorum", link)
 
+	// Alertmanager masks the same URLs in its log and in its API, which each user of the machine can read.
+	if status := must(client.Direct("", "http://"+d.address(alertmanager)).Status(t.Context())); strings.Contains(status.Config.Original, "/beat") {
+		t.Error("Alertmanager shows the URL of the heartbeat")
+	}
+
 	run.Heartbeat = "none"
 	d.connect(run)
 	alerts := must(client.Direct("", "http://"+d.address(alertmanager)).Alerts(t.Context(), `alertname="Heartbeat"`))
