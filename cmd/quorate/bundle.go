@@ -140,25 +140,19 @@ func createComposeConfigs(stdout io.Writer, dir string, hasNodes bool) error {
 	} else {
 		printText(stdout, "To load changes, run `docker compose up -d --force-recreate` in %s.\n", dir)
 	}
-	return createGrafanaPassword(stdout, dir, len(created) == 0)
+	return createGrafanaPassword(stdout, dir)
 }
 
-// createGrafanaPassword gives Grafana a password, unless the user has a file for it, and prints how to log in. mayHaveRun is true for a
-// stack of an earlier run.
-func createGrafanaPassword(stdout io.Writer, dir string, mayHaveRun bool) error {
-	isNew, err := bundle.CreateEnvFile(dir)
-	if err != nil {
+// createGrafanaPassword gives Grafana a password, unless the user has a file for it, and prints how to log in.
+func createGrafanaPassword(stdout io.Writer, dir string) error {
+	if err := bundle.CreateEnvFile(dir); err != nil {
 		return err
 	}
 
 	env := filepath.Join(dir, bundle.EnvFile)
-	isMissing := bundle.LacksGrafanaPassword(dir)
-	printText(stdout, "Grafana listens on port 3000 of all addresses. Log in as admin; the first password is %s in %s.\n", bundle.GrafanaVariable, env)
-	if isMissing {
+	printText(stdout, "Grafana listens on 127.0.0.1:3000. Log in as admin; the first password is %s in %s.\n", bundle.GrafanaVariable, env)
+	if bundle.LacksGrafanaPassword(dir) {
 		printText(stdout, "%s: add %s=PASSWORD; Compose starts nothing without it\n", env, bundle.GrafanaVariable)
-	}
-	if mayHaveRun && (isNew || isMissing) {
-		printText(stdout, "A Grafana that has run before keeps its password. If that is still admin, run this after the restart:\n  %s\n", bundle.ResetGrafanaPassword)
 	}
 	return nil
 }

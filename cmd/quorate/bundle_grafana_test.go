@@ -1,13 +1,11 @@
 package main
 
 import (
+	"github.com/quorate/quorate/internal/test/testkit"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestBundleWriteGivesGrafanaARandomPassword(t *testing.T) {
@@ -32,7 +30,7 @@ func TestBundleWriteGivesGrafanaARandomPassword(t *testing.T) {
 	out := runBundleCommand(t, 0, "write . --compose --cluster pve --nodes pve1")
 	first := read(".env")
 	password := regexp.MustCompile(`(?m)^GRAFANA_PASSWORD=(\w{20,})$`).FindStringSubmatch(first)
-	if password == nil || strings.Contains(out, password[1]) || strings.Contains(out, bundle.ResetGrafanaPassword) {
+	if password == nil || strings.Contains(out, password[1]) {
 		t.Fatalf("a new stack has the .env %q, and the output:\n%s", first, out)
 	}
 	if info, err := os.Stat(".env"); err != nil || info.Mode().Perm() != 0o600 {
@@ -51,8 +49,8 @@ func TestBundleWriteGivesGrafanaARandomPassword(t *testing.T) {
 	if err := os.Remove(".env"); err != nil {
 		t.Fatal(err)
 	}
-	if out := runBundleCommand(t, 0, "write ."); !strings.Contains(out, bundle.ResetGrafanaPassword) || read(".env") == first {
-		t.Errorf("want a new password, and the command that applies it:\n%s", out)
+	if out := runBundleCommand(t, 0, "write ."); read(".env") == first {
+		t.Errorf("want a new password:\n%s", out)
 	}
 
 	const own = "MINE=1\nGRAFANA_PASSWORD=''\n"

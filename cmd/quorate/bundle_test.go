@@ -38,7 +38,7 @@ func TestBundleWriteExitsWithWhatHappened(t *testing.T) {
 	}
 	if code, out, errs := write("--compose", dir); code != 0 || !strings.Contains(out, "prometheus.yml: complete this file") {
 		t.Errorf("exit %d, %q, %q with --compose", code, out, errs)
-	} else if !strings.Contains(out, "Grafana listens on port 3000 of all addresses") {
+	} else if !strings.Contains(out, "Grafana listens on 127.0.0.1:3000") {
 		t.Errorf("no warning about Grafana in %q", out)
 	}
 	yours := filepath.Join(dir, "alertmanager.yml")

@@ -6,7 +6,7 @@
 #   docker compose up -d
 # After a change of .env or of the clone: docker compose up -d --build --force-recreate
 #
-# Grafana listens on port 3000 of all addresses, without TLS. The others listen on 127.0.0.1 only; .env can change that for the exporter.
+# All four listen on 127.0.0.1 only; .env can change that for the exporter and for Grafana.
 name: quorate-stack
 
 services:
@@ -86,10 +86,19 @@ services:
     restart: unless-stopped
     environment:
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?copy env.example to .env, and fill it in}
+      GF_SERVER_HTTP_ADDR: ${GRAFANA_LISTEN_ADDRESS:-127.0.0.1}
     entrypoint: [sh, -ec]
     command:
       - |
         [ "$$GF_SECURITY_ADMIN_PASSWORD" != admin ] || { echo 'Set GRAFANA_PASSWORD in .env to another password than admin.' >&2; exit 1; }
+        # Grafana reads its password only at its first start. If an older volume still has the password admin, replace that.
+        (
+          api=http://$$GF_SERVER_HTTP_ADDR:3000/api
+          until curl -fsm 5 --noproxy '*' -o /dev/null "$$api/health"; do sleep 1; done
+          if curl -fsm 30 --noproxy '*' -o /dev/null -u admin:admin "$$api/user"; then
+            printenv GF_SECURITY_ADMIN_PASSWORD | grafana cli admin reset-admin-password --password-from-stdin
+          fi
+        ) &
         exec /run.sh
     volumes:
       - ../../dashboards/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro

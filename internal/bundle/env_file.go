@@ -18,25 +18,22 @@ const (
 	EnvFile = ".env"
 	// GrafanaVariable is the variable of EnvFile with the first password of Grafana's user admin.
 	GrafanaVariable = "GRAFANA_PASSWORD"
-	// ResetGrafanaPassword is the command that gives this password to a Grafana that has run before.
-	ResetGrafanaPassword = "docker compose exec grafana sh -c " +
-		"'printenv GF_SECURITY_ADMIN_PASSWORD | grafana cli admin reset-admin-password --password-from-stdin'"
 )
 
 // CreateEnvFile writes an EnvFile with a random password into dir, unless dir has that file. In both cases, it makes git and Docker ignore
 // the file and its copies.
-func CreateEnvFile(dir string) (isNew bool, err error) {
-	err = errors.Join(addLine(filepath.Join(dir, ".gitignore"), "*.env*"), addLine(filepath.Join(dir, ".dockerignore"), "**/*.env*"))
+func CreateEnvFile(dir string) error {
+	err := errors.Join(addLine(filepath.Join(dir, ".gitignore"), "*.env*"), addLine(filepath.Join(dir, ".dockerignore"), "**/*.env*"))
 	if err != nil {
-		return false, err
+		return err
 	}
 
 	path := filepath.Join(dir, EnvFile)
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return false, err
+		return err
 	}
-	text := "# The password of Grafana's user admin. Grafana reads it only at its first start.\n" + GrafanaVariable + "=" + rand.Text() + "\n"
-	return true, atomicfile.Write(path, []byte(text), 0o600)
+	text := "# The password of Grafana's user admin. Change it later in Grafana.\n" + GrafanaVariable + "=" + rand.Text() + "\n"
+	return atomicfile.Write(path, []byte(text), 0o600)
 }
 
 var grafanaPassword = regexp.MustCompile(`(?m)^\s*(export +)?` + GrafanaVariable + ` *[=:] *['"]?[^\s'"]`)

@@ -3,8 +3,8 @@
 # 1. Unless you gave --nodes to `quorate bundle write`, write the host names of your nodes into prometheus.yml.
 # 2. Add your receivers at the end of alertmanager.yml.
 # 3. Start the containers: docker compose up -d
-# 4. Open Grafana at http://HOST:3000 as the user admin. The password is GRAFANA_PASSWORD in .env.
-# Grafana listens on all addresses, without TLS. Prometheus and Alertmanager listen on 127.0.0.1 only.
+# 4. Open Grafana at http://localhost:3000 as the user admin. The password is GRAFANA_PASSWORD in .env.
+# All three listen on 127.0.0.1 only. With GRAFANA_LISTEN_ADDRESS=0.0.0.0 in .env, other machines reach Grafana, without TLS.
 services:
   prometheus:
     image: prom/prometheus:v3.5.0
@@ -37,10 +37,19 @@ services:
     restart: unless-stopped
     environment:
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?set it in the file .env}
+      GF_SERVER_HTTP_ADDR: ${GRAFANA_LISTEN_ADDRESS:-127.0.0.1}
     entrypoint: [sh, -ec]
     command:
       - |
         [ "$$GF_SECURITY_ADMIN_PASSWORD" != admin ] || { echo 'Set GRAFANA_PASSWORD in .env to another password than admin.' >&2; exit 1; }
+        # Grafana reads its password only at its first start. If an older volume still has the password admin, replace that.
+        (
+          api=http://$$GF_SERVER_HTTP_ADDR:3000/api
+          until curl -fsm 5 --noproxy '*' -o /dev/null "$$api/health"; do sleep 1; done
+          if curl -fsm 30 --noproxy '*' -o /dev/null -u admin:admin "$$api/user"; then
+            printenv GF_SECURITY_ADMIN_PASSWORD | grafana cli admin reset-admin-password --password-from-stdin
+          fi
+        ) &
         exec /run.sh
     volumes:
       - ./provisioning:/etc/grafana/provisioning:ro
