@@ -47,11 +47,14 @@ func NodeInventory() map[string]Command {
 // CephKeysFile is the file of CephInventory that has the secret keys.
 const CephKeysFile = "keyring"
 
+// CephOptionsFile is the entry of CephInventory with the options that the monitors store.
+const CephOptionsFile = "config.json"
+
 // CephInventory returns commands that describe Ceph. The key is the name of the file in which to save the output. "crushmap" and "monmap"
 // are binary maps for crushtool(8) and ceph-mon(8).
 func CephInventory() map[string]Command {
 	return map[string]Command{
-		"config.json":   Query("ceph", "config", "dump", "--format=json-pretty"),
+		CephOptionsFile: Query("ceph", "config", "dump", "--format=json-pretty"),
 		"osd-tree":      Query("ceph", "osd", "tree"),
 		"osd-dump.json": Query("ceph", "osd", "dump", "--format=json-pretty"),
 		"crushmap":      Query("ceph", "osd", "getcrushmap"),

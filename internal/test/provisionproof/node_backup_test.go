@@ -48,19 +48,31 @@ func namesInArchive(t *testing.T, archive io.Reader) (names []string) {
 	}
 }
 
-func TestTheCopyBeforeARemovalHasNoKeys(t *testing.T) {
+func TestTheCopyBeforeARemovalHasNoKeysOrPasswords(t *testing.T) {
 	w := smallCluster(t, 4, oneOSD)
-	for _, file := range []string{"priv/storage/pbs.enc", "nodes/pve3/pveproxy-ssl.key", "ceph/ceph.client.crash.keyring"} {
+	secrets := []string{
+		"priv/storage/pbs.enc", "nodes/pve3/pveproxy-ssl.key", "ceph/ceph.client.crash.keyring",
+		"sdn/ipams.cfg", "sdn/dns.cfg", "domains.cfg", "status.cfg", "file-of-a-later-release.cfg",
+	}
+	for _, file := range secrets {
 		w.Fake.SetFile(1, "/etc/pve/"+file, "secret")
 	}
 	files := savedByRemoval(t, w)
 
 	names := namesInArchive(t, strings.NewReader(files["etc-pve.tar.gz"]))
-	if !slices.Contains(names, "etc/pve/storage.cfg") || slices.ContainsFunc(names, regexp.MustCompile(`priv/|\.key`).MatchString) {
-		t.Errorf("the archive has %q", names)
+	for _, file := range []string{"storage.cfg", "corosync.conf", "ceph.conf"} {
+		if !slices.Contains(names, "etc/pve/"+file) {
+			t.Errorf("the archive lacks %s: %q", file, names)
+		}
 	}
-	if _, hasKeys := files["keyring"]; hasKeys || files["osd-tree"] == "" {
-		t.Error("the copy has the keys of Ceph, or lacks its maps")
+	for _, name := range names {
+		if slices.Contains(secrets, strings.TrimPrefix(name, "etc/pve/")) || regexp.MustCompile(`priv/|\.key`).MatchString(name) {
+			t.Errorf("the archive has %s", name)
+		}
+	}
+	_, hasKeys := files["keyring"]
+	if _, hasOptions := files["config.json"]; hasKeys || hasOptions || files["osd-tree"] == "" {
+		t.Error("the copy has the keys or the options of Ceph, or lacks its maps")
 	}
 }
 

@@ -25,7 +25,7 @@ const backupDir = "/var/backups/quorate"
 const clusterArchive = "etc-pve.tar.gz"
 
 // saveConfiguration saves /etc/pve and the maps of Ceph on another member, and returns the place as NODE:DIRECTORY. The copy outlasts changes
-// of the cluster's secrets. So it is encrypted for the keys of the daily backup, or else it lacks the files with keys.
+// of the cluster's secrets. So it is encrypted for the keys of the daily backup, or else it has only files without passwords.
 func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	files, err := readConfiguration(o, v)
 	if err != nil {
@@ -44,9 +44,10 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 	if len(recipients) > 0 {
 		files, err = encrypted(files, recipients)
 	} else {
-		o.Report.Progress(member, "no online node has `quorate backup timer`, so the copy is not encrypted and lacks /etc/pve/priv and the "+
-			"key files; passwords in other settings are still in it")
+		o.Report.Progress(member, "no online node has `quorate backup timer`, so the copy is not encrypted, and lacks the files "+
+			"that can have keys or passwords")
 		delete(files, nodes.CephKeysFile)
+		delete(files, nodes.CephOptionsFile) // modules of the manager keep passwords there
 		files[clusterArchive], err = withoutSecrets(files[clusterArchive])
 	}
 	if err != nil {
@@ -117,7 +118,7 @@ func encrypted(files map[string][]byte, recipients []age.Recipient) (map[string]
 	return out, nil
 }
 
-// withoutSecrets returns a compressed archive of /etc/pve without the files for which isSecret is true.
+// withoutSecrets returns a compressed archive of /etc/pve with only the files for which isKeptUnencrypted is true.
 func withoutSecrets(archive []byte) ([]byte, error) {
 	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
 	if err != nil {
@@ -136,7 +137,7 @@ func withoutSecrets(archive []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if isSecret(header.Name) {
+		if !isKeptUnencrypted(header.Name) {
 			continue
 		}
 		if err := out.WriteHeader(header); err != nil {
@@ -148,8 +149,15 @@ func withoutSecrets(archive []byte) ([]byte, error) {
 	}
 }
 
-// isSecret returns whether a file of /etc/pve has keys or passwords. Proxmox VE keeps them in directories named priv, except for those that
-// the user www-data reads: the keys of certificates, and the keyring of ceph-crash.
-func isSecret(name string) bool {
-	return slices.Contains(strings.Split(name, "/"), "priv") || path.Ext(name) == ".key" || path.Ext(name) == ".keyring"
+// isKeptUnencrypted reports whether an entry of the archive is needed to undo a removal, and has no key. Proxmox VE keeps secrets outside
+// of priv too: in the settings of SDN, realms, metric servers and the HTTP proxy. So a file that is not listed here counts as secret.
+func isKeptUnencrypted(name string) bool {
+	patterns := []string{
+		"corosync.conf", "ceph.conf", "storage.cfg", "replication.cfg", "jobs.cfg", "vzdump.cron", "ha/*", "mapping/*.cfg", "firewall/*.fw",
+		"nodes/*/config", "nodes/*/host.fw", "nodes/*/qemu-server/*.conf", "nodes/*/lxc/*.conf",
+	}
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match("etc/pve/"+pattern, name) // the patterns are valid
+		return matches
+	})
 }
