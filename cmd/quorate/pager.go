@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pager/remote"
@@ -183,10 +184,15 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	// The unit passes these two values as environment variables. If it passed them as flags, it could not start an earlier version of the
 	// program, which does not know these flags.
 	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
-	credentials := c.Flag("credentials-dir", "Read the password for the exporters from this directory.").Envar("CREDENTIALS_DIRECTORY").String()
+	credentials := c.Flag("credentials-dir", "Read the passwords from this directory.").Envar("CREDENTIALS_DIRECTORY").String()
 
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
 		text, err := textfile.Read(*file, textfile.MaxConfig)
+		if err != nil {
+			return exitFailed, err
+		}
+
+		password, err := client.ReadPassword(*credentials + "/" + install.PasswordCredential)
 		if err != nil {
 			return exitFailed, err
 		}
@@ -210,6 +216,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		sender, proxy := relay.ReadDatacenter(*datacenter)
 		r := relay.New(relay.Config{
 			Notify:   to,
+			Password: password,
 			Now:      time.Now,
 			Log:      log,
 			Sender:   sender,

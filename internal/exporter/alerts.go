@@ -14,11 +14,12 @@ import (
 )
 
 // pager returns the Prometheus and the Alertmanager that the status page reads.
-func (p *Program) pager() client.Pager {
+func (p *Program) pager(root *privsep.Client) client.Pager {
 	programs := client.Direct(p.Prometheus, p.Alertmanager)
 	if p.hasOwnPrometheus() { // its jobs and metrics can have other names
 		return programs.WithBundleNames()
 	}
+	programs.Password = func(ctx context.Context) (string, error) { return call[string](ctx, root, readPagerPassword) }
 	return programs
 }
 
@@ -33,7 +34,7 @@ func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
 	}
 
 	f := &client.Finder{
-		Local:    p.pager(),
+		Local:    p.pager(root),
 		Expected: func() bool { return p.PagerUnit == "" || Exists(p.PagerUnit) },
 		Members:  func(ctx context.Context) (pve.Members, error) { return call[pve.Members](ctx, root, readMembers) },
 	}

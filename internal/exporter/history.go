@@ -24,7 +24,7 @@ var errNoLogin = errors.New("the others serve their data only with a login (`quo
 
 // recentHistory returns the reader of the events and charts for the status page.
 func (p *Program) recentHistory(root *privsep.Client, exporterID uint32) *history.Recent {
-	recent := &history.Recent{Pager: p.pager(), HasOnlyToken: p.Sources.IsRemote(), MaxWait: historyWait}
+	recent := &history.Recent{Pager: p.pager(root), HasOnlyToken: p.Sources.IsRemote(), MaxWait: historyWait}
 	if p.hasOwnPrometheus() {
 		recent.ExporterID = exporterID
 	}

@@ -17,7 +17,7 @@ func TestTheRequestsOfTheStatusPageHaveHandlersOnEachMachine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, request := range []privsep.Request{readMembers, readPagerLogin, readOperations} {
+		for _, request := range []privsep.Request{readMembers, readPagerLogin, readPagerPassword, readOperations} {
 			if _, ok := handlers[request]; !ok {
 				t.Errorf("with %s, request %d would end the exporter", etc, request)
 			}

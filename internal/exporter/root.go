@@ -19,6 +19,8 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/pvepage"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
@@ -74,6 +76,7 @@ const (
 	openBackups0                                  // *os.File, one of the two files in which 0.13.0 and older saved the failed backups
 	openBackups1                                  // *os.File, the other one
 	readAlerts                                    // alertsText
+	readPagerPassword                             // string, with which the status page reads the silences of this node's pager
 )
 
 // A machine describes what the root process has found on this machine. The web process opens its sources accordingly.
@@ -130,25 +133,26 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 	config := &webConfig{path: web, authkey: f.Probe.Authkey, log: log}
 
 	all := map[privsep.Request]privsep.Handler{
-		readMachine:    {Read: func(context.Context) (any, error) { return m, nil }},
-		readTopology:   handler("corosync.conf", f.topology(log.With("component", "links"))),
-		readNetworks:   handler("the configuration of the networks", f.networkFiles(m)),
-		readCeph:       handler("ceph.conf", f.cephAccess),
-		readToken:      handler("the API token", f.PVE.token),
-		readCA:         handler("the CA of Proxmox VE", f.PVE.trusted),
-		readDropin:     handler("the configuration of /pve", f.PVE.dropin),
-		readWeb:        handler("the web configuration", config.read),
-		readPagerLogin: handler("the login of the pager", func() (Login, error) { return ReadLogin(web, f.Probe.Authkey) }),
-		readOperations: f.PVE.operationsHandler(m),
-		readAlerts:     f.alertsHandler(m),
-		openFaults0:    f.stateFile("faults.0"),
-		openFaults1:    f.stateFile("faults.1"),
-		openRequests0:  f.stateFile("requests.0"),
-		openRequests1:  f.stateFile("requests.1"),
-		openBackups0:   f.oldStateFile("backups.0"),
-		openBackups1:   f.oldStateFile("backups.1"),
-		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
-		openICMP6:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
+		readMachine:       {Read: func(context.Context) (any, error) { return m, nil }},
+		readTopology:      handler("corosync.conf", f.topology(log.With("component", "links"))),
+		readNetworks:      handler("the configuration of the networks", f.networkFiles(m)),
+		readCeph:          handler("ceph.conf", f.cephAccess),
+		readToken:         handler("the API token", f.PVE.token),
+		readCA:            handler("the CA of Proxmox VE", f.PVE.trusted),
+		readDropin:        handler("the configuration of /pve", f.PVE.dropin),
+		readWeb:           handler("the web configuration", config.read),
+		readPagerLogin:    handler("the login of the pager", func() (Login, error) { return ReadLogin(web, f.Probe.Authkey) }),
+		readPagerPassword: handler("the password of the pager", func() (string, error) { return client.ReadPassword(pager.PasswordFile) }),
+		readOperations:    f.PVE.operationsHandler(m),
+		readAlerts:        f.alertsHandler(m),
+		openFaults0:       f.stateFile("faults.0"),
+		openFaults1:       f.stateFile("faults.1"),
+		openRequests0:     f.stateFile("requests.0"),
+		openRequests1:     f.stateFile("requests.1"),
+		openBackups0:      f.oldStateFile("backups.0"),
+		openBackups1:      f.oldStateFile("backups.1"),
+		openICMP4:         {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
+		openICMP6:         {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
 	}
 
 	if web == secure.WebConfig {

@@ -165,6 +165,13 @@ func LeaveStopped(services ...string) []Command {
 // Get returns a command that requests a URL from the node, and shows the body. The command fails for an HTTP status of 400 or more.
 func Get(url string) Command { return curl(url) }
 
+// GetAs is Get with a login. The password is in the command's input, because all users of the node can read its arguments.
+func GetAs(user, password, url string) Command {
+	c := curl(url, "--config", "-")
+	c.Stdin = []byte("user = " + strconv.Quote(user+":"+password) + "\n")
+	return c
+}
+
 // curl returns a command that requests a URL on the node. The command ignores the node's HTTP proxy, so that the request comes from the
 // node itself.
 func curl(url string, options ...string) Command {

@@ -21,6 +21,8 @@ func Local(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 const (
 	Dir        = "/etc/quorate-pager" // not below /etc/quorate, which holds secrets and may be unreadable for the pager's services
 	NotifyFile = Dir + "/notify"      // the addresses for messages; mode 0600, because they can contain passwords
+	// PasswordFile has the password of this node's Alertmanager and relay, so that only root can add alerts and silences. Mode 0600.
+	PasswordFile = Dir + "/password"
 	// UndeliveredFile has a line for each receiver to which the relay cannot deliver messages.
 	UndeliveredFile = "/run/quorate-relay/undelivered"
 	UnitDir         = "/etc/systemd/system/"

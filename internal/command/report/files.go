@@ -54,7 +54,8 @@ func matchesAny(name string, patterns ...string) bool {
 func (n *node) readOwnFiles(ctx context.Context) {
 	const weaker = "Secrets from there were removed only if their form or their name shows them"
 	own, err := n.readFiles(ctx, "/etc/corosync/corosync.conf", "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/hosts",
-		"/etc/default/pve-ha-manager", "/etc/quorate/pve-token", secure.LoginFile, pager.NotifyFile, pagerLogin, remoteLogin)
+		"/etc/default/pve-ha-manager", "/etc/quorate/pve-token", secure.LoginFile, pager.NotifyFile, pagerLogin, remoteLogin,
+		pager.PasswordFile)
 	if err != nil {
 		n.addGap("files in /etc: %v. %s", err, weaker)
 	}
@@ -117,7 +118,7 @@ func (r *Report) learnSecrets() {
 		for _, f := range n.files {
 			_, shown := syntaxOf(f.name)
 			hasOnlySecrets := matchesAny(path.Base(f.name), "*.pw", "*.secret") ||
-				matchesAny(f.name, secure.PasswordFile, secure.LoginFile, pagerLogin, remoteLogin)
+				matchesAny(f.name, secure.PasswordFile, secure.LoginFile, pagerLogin, remoteLogin, pager.PasswordFile)
 			isLocal := !strings.HasPrefix(f.name, "/etc/pve/")
 			isPrivate := strings.HasPrefix(f.name, "/etc/pve/priv/")
 			switch {

@@ -10,7 +10,9 @@ import (
 )
 
 func (p Pager) alertmanager(l limits) (program, error) {
-	return p.program("Alertmanager", p.Alertmanager, l)
+	alertmanager, err := p.program("Alertmanager", p.Alertmanager, l)
+	alertmanager.password = p.Password
+	return alertmanager, err
 }
 
 // An Alert is an alert as the API of Alertmanager lists it.

@@ -24,7 +24,8 @@ import (
 type Pager struct {
 	Prometheus, Alertmanager, Relay string // each a URL or HOST:PORT, or "" if it is unknown
 	Client                          *http.Client
-	Timeout                         time.Duration // the limit for one request; 0 means 5 seconds
+	Timeout                         time.Duration  // the limit for one request; 0 means 5 seconds
+	Password                        PasswordSource // for Alertmanager and the relay; nil for none
 
 	names   *cachedNames // set by WithBundleNames; if nil, queries keep their names
 	cluster *string      // set by WithClusterOf: the label "cluster" of all series that queries read
@@ -41,7 +42,11 @@ func Local(transport http.RoundTripper) Pager {
 }
 
 // Here returns the pager of this machine.
-func Here() Pager { return Local(&http.Transport{}) }
+func Here() Pager {
+	p := Local(&http.Transport{})
+	p.Password = func(context.Context) (string, error) { return ReadPassword(pager.PasswordFile) }
+	return p
+}
 
 // Direct returns a client for a Prometheus and an Alertmanager at addresses that the user has given. It uses no proxy.
 func Direct(prometheus, alertmanager string) Pager {
@@ -76,6 +81,7 @@ type program struct {
 	name       string
 	http       *http.Client
 	limits     limits
+	password   PasswordSource
 }
 
 func (p Pager) program(name, address string, l limits) (program, error) {
@@ -114,7 +120,11 @@ func (p program) Do(ctx context.Context, request *http.Request) (*http.Response,
 		defer cancel()
 	}
 
-	answer, err := p.http.Do(request.WithContext(ctx))
+	request = request.Clone(ctx)
+	if err := p.password.logIn(request); err != nil {
+		return nil, nil, err
+	}
+	answer, err := p.http.Do(request)
 	if err != nil {
 		return nil, nil, withoutURL(err)
 	}

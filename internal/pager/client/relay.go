@@ -16,6 +16,7 @@ func AskRelay[T any](ctx context.Context, p Pager, method, path string) (answer 
 	if err != nil {
 		return answer, err
 	}
+	relay.password = p.Password
 	return receive[T](ctx, relay, request{method: method, path: path})
 }
 

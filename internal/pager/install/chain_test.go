@@ -74,10 +74,12 @@ const othersWait = 19 * time.Second
 func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...string) *testNode {
 	t.Helper()
 	testkit.Slow(t)
+	c.Login = newLogin(t)
 	root := t.TempDir()
 	prometheus, alertmanager, relayPort := testkit.Port(t), testkit.Port(t), testkit.Port(t)
 	change := strings.NewReplacer(append(changes,
 		pager.Dir, root, "/var/lib/", root+"/",
+		credentialPath(pager.PrometheusUnit, ""), root+"/", credentialPath(pager.AlertmanagerUnit, ""), root+"/",
 		pager.Local(pager.PrometheusPort), pager.Local(prometheus), pager.Local(pager.AlertmanagerPort), pager.Local(alertmanager), pager.Local(pager.RelayPort), pager.Local(relayPort),
 		queryLimits, queryLimits,
 		// The same story, faster.
@@ -94,6 +96,7 @@ func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...s
 	done := make(chan error, 1)
 	r := relay.New(relay.Config{Notify: c.Notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: out})
 	r.Alertmanager = "http://" + pager.Local(alertmanager)
+	r.Password = c.Login.Password
 	r.Storage = relay.StateDir(root)
 	go func() { done <- r.Serve(ctx, l) }()
 	t.Cleanup(func() {
@@ -106,6 +109,7 @@ func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...s
 		Pager:  client.Pager{Prometheus: "http://" + pager.Local(prometheus), Alertmanager: "http://" + pager.Local(alertmanager), Relay: "http://" + pager.Local(relayPort), Client: http.DefaultClient},
 		Report: func(line string) { t.Logf("%s: %s", self.Name, line) },
 	}}
+	n.chain.Password = func(context.Context) (string, error) { return c.Login.Password, nil }
 	n.alertmanager = run(t, start[pager.AlertmanagerUnit]...)
 	return n
 }
@@ -119,7 +123,10 @@ func writeFiles(t *testing.T, c Config, self Node, root string, change *strings.
 	}
 	start := map[string][]string{}
 	for _, f := range files {
-		text := change.Replace(string(f.Data))
+		text := string(f.Data)
+		if f.Path != pager.PasswordFile && f.Path != WebConfigFile { // a random text can contain what change replaces
+			text = change.Replace(text)
+		}
 		path := filepath.Join(root, strings.TrimPrefix(f.Path, pager.Dir))
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)

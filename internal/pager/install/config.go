@@ -66,6 +66,9 @@ type Config struct {
 	// PeerSecret is the secret from which the Alertmanagers' certificate is derived. If it is "", they use no TLS among themselves.
 	PeerSecret string
 
+	// Login differs between the nodes. It is that of the node whose files are made. The zero value means no login.
+	Login Login
+
 	Members  pve.Members // the current members of the cluster; those that Nodes lacks are scraped too
 	Guests   int         // the number of guests in the cluster
 	Settings Settings
@@ -81,8 +84,11 @@ type File struct {
 
 // Units returns all units that must restart after a change of the file.
 func (f File) Units() []string {
-	if f.Path == passwordFile {
+	switch f.Path {
+	case passwordFile:
 		return []string{f.Unit, pager.RelayUnit}
+	case pager.PasswordFile:
+		return Units()
 	}
 	return []string{f.Unit}
 }
@@ -156,7 +162,7 @@ func (c Config) filesWith(rules map[string][]byte, self Node, limits Limits) ([]
 	if password, hasLogin := c.remotePassword(); hasLogin {
 		out = append(out, File{remotePasswordFile, "0600", []byte(password), pager.PrometheusUnit})
 	}
-	return slices.Concat(out, peerTLS, inDir(rules, "/rules/", pager.PrometheusUnit)), nil
+	return slices.Concat(out, c.Login.files(), peerTLS, inDir(rules, "/rules/", pager.PrometheusUnit)), nil
 }
 
 // OptionalFiles returns the paths of the files that a pager has only with certain settings. The caller must remove those that Files does

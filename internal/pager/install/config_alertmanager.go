@@ -68,11 +68,15 @@ func (c Config) relayWebhooks() map[string][]object {
 	hooks := map[string][]object{}
 	for _, hook := range relay.Webhooks(c.Notify) {
 		for _, name := range hook.Receivers {
-			hooks[name] = append(hooks[name], object{
+			config := object{
 				"url":           fmt.Sprintf("http://%s/%s", pager.Local(pager.RelayPort), hook.Path),
 				"send_resolved": name != pager.HeartbeatReceiver,
 				"max_alerts":    relay.MaxAlerts,
-			})
+			}
+			if login := c.Login.authOf(pager.AlertmanagerUnit); login != nil {
+				config["http_config"] = object{"basic_auth": login}
+			}
+			hooks[name] = append(hooks[name], config)
 		}
 	}
 	return hooks

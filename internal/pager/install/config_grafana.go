@@ -7,6 +7,7 @@ import (
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/dashboards/provisioning"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/secure"
 )
 
 // Paths and unit of Grafana's Debian package.
@@ -14,6 +15,11 @@ const (
 	GrafanaConfig = "/etc/grafana/grafana.ini"
 	GrafanaUnit   = "grafana-server.service"
 	grafanaDir    = "/etc/grafana/provisioning/"
+
+	// GrafanaDropIn gives Grafana the password of Alertmanager as grafanaVariable, from a file that only root can read.
+	GrafanaDropIn   = pager.UnitDir + GrafanaUnit + ".d/quorate.conf"
+	grafanaEnvFile  = pager.Dir + "/grafana.env"
+	grafanaVariable = "QUORATE_PAGER_PASSWORD"
 )
 
 // GrafanaProvisioning returns the files that make Grafana load the dashboards and data sources.
@@ -28,10 +34,18 @@ func (c Config) Grafana(node string) ([]File, error) {
 		Alertmanager: "http://" + pager.Local(pager.AlertmanagerPort),
 		Dir:          pager.Dir,
 		UIDPrefix:    "quorate-pager-",
+		LogsIn:       c.Login.Password != "",
 	}
 	out, err := setup.Provisioning()
 	if err != nil {
 		return nil, err
+	}
+
+	if setup.LogsIn {
+		out = append(out,
+			File{grafanaEnvFile, "0600", []byte(grafanaVariable + "=" + c.Login.Password + "\n"), GrafanaUnit},
+			File{GrafanaDropIn, "0644", []byte(pager.FileHeader + "[Service]\nEnvironmentFile=-" + grafanaEnvFile + "\n"), GrafanaUnit},
+		)
 	}
 
 	pages, err := readFiles(dashboardjson.Files())
@@ -45,13 +59,18 @@ type GrafanaSetup struct {
 	Prometheus, Alertmanager string // URLs
 	Dir                      string // has the directory "dashboards"
 	UIDPrefix                string // of the data sources
+	LogsIn                   bool   // Alertmanager requires the login of a pager
 }
 
 // Provisioning returns the files of GrafanaProvisioning.
 func (g GrafanaSetup) Provisioning() (out []File, err error) {
+	login := ""
+	if g.LogsIn {
+		login = "\n    basicAuth: true\n    basicAuthUser: " + secure.PagerUser + "\n    secureJsonData:\n      basicAuthPassword: $" + grafanaVariable
+	}
 	adapt := strings.NewReplacer(
 		"http://localhost:9090", g.Prometheus,
-		"http://localhost:9093", g.Alertmanager,
+		"http://localhost:9093", g.Alertmanager+login,
 		"/etc/prometheus/quorate", g.Dir,
 		// Avoid conflicts with the user's data sources. Grafana replaces a data source of the same name, and does not start if two are the
 		// default.

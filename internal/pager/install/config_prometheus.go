@@ -74,6 +74,7 @@ type remoteWriteConfig struct {
 
 type alertmanagerConfig struct {
 	Static []staticConfig `yaml:"static_configs"`
+	Login  *basicAuth     `yaml:"basic_auth,omitempty"`
 }
 
 type prometheusConfig struct {
@@ -86,9 +87,9 @@ type prometheusConfig struct {
 	RemoteWrite []remoteWriteConfig `yaml:"remote_write,omitempty"`
 }
 
-// credentialPath returns the path at which Prometheus finds a credential of its unit.
-func credentialPath(name string) string {
-	return "/run/credentials/" + pager.PrometheusUnit + "/" + name
+// credentialPath returns the path at which a program finds a credential of its unit.
+func credentialPath(unit, name string) string {
+	return "/run/credentials/" + unit + "/" + name
 }
 
 // prometheus returns prometheus.yml. rules are the pager's rule files: if limits.Lean is set, the metrics that they read are not dropped.
@@ -106,7 +107,8 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 		return nil, err
 	}
 	localAlertmanager := staticConfig{Targets: []string{pager.Local(pager.AlertmanagerPort)}}
-	doc.Alerting.Alertmanagers = []alertmanagerConfig{{Static: []staticConfig{localAlertmanager}}}
+	login := c.Login.authOf(pager.PrometheusUnit)
+	doc.Alerting.Alertmanagers = []alertmanagerConfig{{Static: []staticConfig{localAlertmanager}, Login: login}}
 
 	var unread []relabelConfig
 	if limits.Lean {
@@ -128,10 +130,12 @@ func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([
 	const prometheusMetrics = "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|" +
 		"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"
 	const alertmanagerMetrics = "alertmanager_cluster_members|alertmanager_tls_transport_write_errors_total"
+	alertmanagerJob := c.pagerServiceJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, alertmanagerMetrics)
+	alertmanagerJob.Login = login
 	doc.Scrapes = append(doc.Scrapes,
 		relayJob,
 		c.pagerServiceJob(self, pager.PrometheusJob, pager.PrometheusPort, prometheusMetrics),
-		c.pagerServiceJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, alertmanagerMetrics),
+		alertmanagerJob,
 	)
 
 	if c.Settings.RemoteWrite != "" {
@@ -179,7 +183,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 		job.TLS = &tlsConfig{Unverified: true}
 	}
 	if c.Password != "" {
-		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credentialPath(ExportersCredential)}
+		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credentialPath(pager.PrometheusUnit, ExportersCredential)}
 	}
 	return job
 }
@@ -204,7 +208,7 @@ func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
 		return r, fmt.Errorf("%s has no valid URL: run `quorate pager install --remote-write URL`", SettingsFile)
 	}
 	if u.User != nil {
-		r.Login = &basicAuth{User: u.User.Username(), PasswordFile: credentialPath("remote-write")}
+		r.Login = &basicAuth{User: u.User.Username(), PasswordFile: credentialPath(pager.PrometheusUnit, "remote-write")}
 		u.User = nil
 	}
 	r.URL = u.String()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pager"
@@ -53,7 +54,7 @@ const twoCores = "GOMAXPROCS=2"
 const queryLimits = " --query.max-concurrency=8 --query.timeout=15s"
 
 func (c Config) prometheusService(limits Limits) []byte {
-	settings := append([]string{"StateDirectory=quorate-prometheus"}, c.exportersCredential()...)
+	settings := slices.Concat([]string{"StateDirectory=quorate-prometheus"}, c.exportersCredential(), c.Login.credential())
 	if _, hasLogin := c.remotePassword(); hasLogin {
 		settings = append(settings, "LoadCredential=remote-write:"+remotePasswordFile)
 	}
@@ -129,7 +130,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 		allowed = append(allowed, p.Addr.WithZone("").String())
 	}
 	credentials, tlsFlag := c.peerTLSSettings()
-	settings := append(credentials,
+	settings := append(slices.Concat(credentials, c.Login.credential()),
 		"StateDirectory=quorate-alertmanager",
 		"Environment="+twoCores,
 		"# Each peer can silence alerts. Without TLS, only this list protects the port for the other pagers.",
@@ -140,7 +141,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 		"ExecStart=/usr/bin/prometheus-alertmanager --config.file="+pager.Dir+"/alertmanager.yml --web.listen-address="+pager.Local(pager.AlertmanagerPort)+
 			// Alertmanager saves its silences only at this interval, by default 15 minutes. A reset of all pagers loses the newer ones.
 			" --data.maintenance-interval=30s"+
-			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip+tlsFlag,
+			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip+tlsFlag+c.Login.flag(),
 		"# Alertmanager does not start with a file of silences that a full disk has cut off.",
 		"ExecStopPost=-"+c.Program+" pager repair-silences /var/lib/quorate-alertmanager/silences",
 		"ExecReload=/bin/kill -HUP $MAINPID")
@@ -148,7 +149,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 }
 
 func (c Config) relayService() []byte {
-	settings := append(c.exportersCredential(),
+	settings := append(slices.Concat(c.exportersCredential(), c.Login.credential()),
 		"LoadCredential=notify:"+pager.NotifyFile,
 		"# The sender of mail is in this file. The second line is for nodes without it.",
 		"LoadCredential=datacenter:"+relay.DatacenterConfig,

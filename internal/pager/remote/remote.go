@@ -55,17 +55,30 @@ func FindPager(ctx context.Context, shells Shells, names ...string) *client.Page
 		if program, err := ProgramOf(ctx, shells.Shell(node)); err != nil || program == "" {
 			continue
 		}
-		found := tunnelTo(through, node)
+		found := tunnelTo(through, shells.Shell(node), node)
 		return &found
 	}
 	return nil
 }
 
-func tunnelTo(through tunnelDialer, node string) client.Pager {
+func tunnelTo(through tunnelDialer, shell nodes.Shell, node string) client.Pager {
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
 		return through.Dial(ctx, node, address)
 	}
-	return client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+	p := client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+	p.Password = passwordOn(shell)
+	return p
+}
+
+// passwordOn reads the password of a node's pager.
+func passwordOn(node nodes.Shell) client.PasswordSource {
+	return func(ctx context.Context) (string, error) {
+		password, err := nodes.Read(ctx, node, pager.PasswordFile)
+		if errors.Is(err, fs.ErrNotExist) {
+			return "", nil
+		}
+		return password, err
+	}
 }
 
 // HistorySources returns a source for each named node that has a pager. A node that cannot be reached may have one too, so it is returned
@@ -83,7 +96,7 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 		if err == nil && program == "" {
 			return history.Source{}, nil
 		}
-		return history.Source{Node: node, Pager: tunnelTo(through, node), Err: err}, nil
+		return history.Source{Node: node, Pager: tunnelTo(through, shells.Shell(node), node), Err: err}, nil
 	})
 	return slices.DeleteFunc(all, func(s history.Source) bool { return s.Node == "" })
 }
@@ -92,6 +105,7 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 // slow. But it needs no tunnel, so it works even if sshd forbids forwarding.
 func ReadOnly(node nodes.Shell) client.Pager {
 	p := client.Local(curlTransport{node})
+	p.Password = passwordOn(node)
 	p.Timeout = 10 * time.Second // curl's own time limit must expire first, because its error names the cause
 	return p
 }
@@ -106,7 +120,11 @@ func (c curlTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	if request.Method != http.MethodGet {
 		return nil, errors.New("this way to the pager can only read")
 	}
-	body, err := nodes.Run(request.Context(), c.node, nodes.Get(request.URL.String()))
+	get := nodes.Get(request.URL.String())
+	if user, password, hasLogin := request.BasicAuth(); hasLogin {
+		get = nodes.GetAs(user, password, request.URL.String())
+	}
+	body, err := nodes.Run(request.Context(), c.node, get)
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
 		return nil, errors.New(strings.TrimSpace(failed.Stderr)) // only stderr: the command line would contain the whole query
 	}

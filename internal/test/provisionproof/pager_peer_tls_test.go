@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -84,4 +85,25 @@ func TestTheAlertmanagersFollowTheExportersTogether(t *testing.T) {
 	if peerKey(t, w) != "" {
 		t.Error("after --no-secure, the Alertmanagers use TLS")
 	}
+}
+
+func TestPagersWithTheUsersCertificateHaveTheirKeyAndALogin(t *testing.T) {
+	testkit.Slow(t)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
+	apply(t, w)
+	setup := monitoringWith(steps.Flags{Secure: new(false)})
+	expect(t, w, setup, operation.ExitOK)
+	for node := 1; node <= 3; node++ {
+		w.Fake.SetFile(node, packaging.FlagsFile, "ARGS=--web.config.file=/etc/quorate/web.yml\n")
+		w.Fake.SetFile(node, "/etc/quorate/web.yml", "tls_server_config: {cert_file: a.pem, key_file: a.key}\n")
+	}
+
+	expect(t, w, setup, operation.ExitOK, "and restart quorate-alertmanager")
+	if peerKey(t, w) == "" {
+		t.Error("the Alertmanagers use no TLS")
+	}
+	if password, mode, _ := w.Fake.FileOf(1, pager.PasswordFile); password == "" || mode != "0600" {
+		t.Errorf("the password has %d characters, and the mode %s", len(password), mode)
+	}
+	expect(t, w, setup, operation.ExitOK, "Nothing to change")
 }

@@ -8,8 +8,11 @@ import (
 	"github.com/quorate/quorate/internal/test/vm"
 )
 
+// alertmanager is the URL of the pager's Alertmanager, for a shell.
+const alertmanager = "http://quorate-pager:$(cat /etc/quorate-pager/password)@127.0.0.1:9923"
+
 // pagerWrites keeps the relay, Alertmanager and the file system writing: each round adds a critical alert, a silence and dirty pages.
-const pagerWrites = `post() { curl --silent --fail --json "$2" "127.0.0.1:9923/api/v2/$1"; }
+const pagerWrites = `post() { curl --silent --fail --json "$2" "` + alertmanager + `/api/v2/$1"; }
 for ((n = 1; ; n++)); do
 	post alerts '[{"labels": {"alertname": "Filler", "severity": "critical", "round": "round-'$n'"}}]'
 	post silences '{"matchers": [{"name": "alertname", "value": "Other", "isRegex": false}],
@@ -20,7 +23,7 @@ done`
 // pagerHasQuorum prints "yes" if the rules of this boot have seen quorum, and Alertmanager has no alert about its loss.
 const pagerHasQuorum = `curl --silent --fail 127.0.0.1:9922/api/v1/query --data-urlencode \
 	"query=quorate:cluster_quorate == 1 and timestamp(quorate:cluster_quorate) > $(awk '/^btime/ { print $2 }' /proc/stat)" | grep --quiet '"value"' &&
-alerts=$(curl --silent --fail 127.0.0.1:9923/api/v2/alerts) && [[ $alerts != *ClusterQuorumLost* ]] && echo yes`
+alerts=$(curl --silent --fail ` + alertmanager + `/api/v2/alerts) && [[ $alerts != *ClusterQuorumLost* ]] && echo yes`
 
 // pagerWebhook is a CGI script that stores the messages.
 const pagerWebhook = `#!/bin/sh
@@ -41,7 +44,7 @@ func TestVMPagerSurvivesAPowerCut(t *testing.T) {
 	m.Run(t, "quorate pager install --yes --notify /root/notify")
 	waitForOutput(t, m, units, active)
 
-	waitForOutput(t, m, "curl --silent 127.0.0.1:9923/-/ready", "OK")
+	waitForOutput(t, m, "curl --silent "+alertmanager+"/-/ready", "OK")
 	m.Run(t, "quorate silence add --alert CephOSDNearFull --for 3d --comment '"+comment+"'")
 	waitForOutput(t, m, "cat /var/lib/quorate-alertmanager/silences", comment)
 
@@ -69,7 +72,7 @@ func TestVMPagerSurvivesAPowerCut(t *testing.T) {
 printf '\177part' >>/var/lib/quorate-alertmanager/silences
 systemctl start quorate-alertmanager`)
 	waitForOutput(t, m, "journalctl --boot --unit quorate-alertmanager", "The file of silences was cut off")
-	waitForOutput(t, m, "curl --silent 127.0.0.1:9923/api/v2/silences", comment)
+	waitForOutput(t, m, "curl --silent "+alertmanager+"/api/v2/silences", comment)
 }
 
 // waitForOutput repeats a script until its output has a text.

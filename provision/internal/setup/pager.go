@@ -99,6 +99,11 @@ func (s *pagerStep) planNode(o *op.Op, node string, c install.Config) ([]engine.
 	if i < 0 {
 		return nil, nil
 	}
+	login, err := pagerLogin(o, node)
+	if err != nil {
+		return nil, err
+	}
+	c.Login = login
 	files, err := s.builder.Files(c, c.Pagers[i])
 	if err != nil {
 		return nil, err

@@ -96,7 +96,26 @@ func pagerConfig(o *op.Op) (c install.Config, err error) {
 			c.Pagers = append(c.Pagers, node)
 		}
 	}
-	return c, nil
+
+	if !security.on {
+		c.PeerSecret, err = peerSecretWithOwnTLS(o, c.Nodes)
+	}
+	return c, err
+}
+
+// pagerLogin returns the login for the Alertmanager and the relay of a node. An installed one is kept.
+func pagerLogin(o *op.Op, node string) (install.Login, error) {
+	password, err := o.ReadFile(node, pager.PasswordFile)
+	if err != nil {
+		return install.Login{}, err
+	}
+	webConfig, err := o.ReadFile(node, install.WebConfigFile)
+	if err != nil {
+		return install.Login{}, err
+	}
+	login, err := install.KeepOrCreateLogin(password, webConfig)
+	o.Redact.Add(login.Password)
+	return login, err
 }
 
 // installedProgram returns the path of quorate on the nodes, for the units of the pager. If this run installs the exporter, that is where

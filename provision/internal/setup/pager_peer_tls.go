@@ -5,9 +5,22 @@ import (
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/internal/op"
 )
+
+// peerSecretWithOwnTLS returns the secret for TLS between the Alertmanagers if an exporter has the user's own certificate, and otherwise
+// "". It is the checksum of corosync's authkey. The pagers' password would not do: they send it to exporters that they cannot verify.
+func peerSecretWithOwnTLS(o *op.Op, all []install.Node) (string, error) {
+	i := slices.IndexFunc(all, func(n install.Node) bool { return n.TLS })
+	if i < 0 {
+		return "", nil
+	}
+	sums, err := o.Sums(all[i].Name, secure.AuthkeyPath)
+	o.Redact.Add(sums[secure.AuthkeyPath])
+	return sums[secure.AuthkeyPath], err
+}
 
 // postponePeerTLS keeps the Alertmanagers without TLS if none of them has it yet, and this run leaves one out. An Alertmanager with TLS
 // cannot exchange silences with one that lacks it. The result is a note for the plan, or nil.

@@ -41,7 +41,7 @@ func RemovePager(o *op.Op, node string) ([]engine.Change, error) {
 	}
 	commands = append(commands,
 		nodes.RemoveTree(install.Dirs()...),
-		nodes.RemoveFile(slices.Concat(units, []string{install.TargetsUnitFile}, install.GrafanaProvisioning())...),
+		nodes.RemoveFile(slices.Concat(units, []string{install.TargetsUnitFile, install.GrafanaDropIn}, install.GrafanaProvisioning())...),
 		nodes.Change("systemctl", "daemon-reload"),
 	)
 	return []engine.Change{o.Remove(node, "pager", "the pager", func(o *op.Op) error { return o.Run(node, commands...) })}, nil
