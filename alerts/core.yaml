@@ -1081,6 +1081,18 @@ groups:
             First step: Read the error in the exporter's log, and check the free space of its state directory.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
 
+      # Other machines can read the exporter without a login, and nobody has chosen that. One with only a token has no label node.
+      - alert: QuorateExporterOpen
+        expr: max by (cluster, node) (max_over_time(quorate_alert_value{alert="QuorateExporterOpen"}[90s])) == 1
+        for: 1h
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The exporter{{ with $labels.node }} on {{ . }}{{ end }} has no login
+          description: >-
+            Each machine that reaches the exporter{{ with $labels.node }} on {{ . }}{{ end }} can read the names of guests, software versions and serial numbers.
+            First step: With the package, run `quorate setup --secure` on a node. With only a token, run `quorate connect NODE` on the machine of the exporter.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterOpen.md
+
       # Several clusters or standalone nodes have the same label cluster, or none.
       # Clusters of the same name are found too, because there are then more exporters than a cluster has nodes.
       - alert: QuorateClustersMixed

@@ -100,6 +100,7 @@ func alertInputs() []alertInput {
 		{alert: "QuorateSourceDown", metric: sourceUp.Name, labels: "source", healthy: 1},
 		{alert: "QuorateTokenExpires", metric: pveTokenExpiry.Name, keepsHealth: true},
 		{alert: "QuorateFaultsNotSaved", metric: faultsUnsaved.Name, labels: "node"},
+		{alert: "QuorateExporterOpen", metric: exporterOpen.Name, labels: "node"},
 	}
 }
 

@@ -36,6 +36,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	if r.Ceph.Runs() {
 		r.Ceph.Fill = f.osdFill()
 	}
+	r.IsExporterOpen = f.Is(exporterOpen.Name, 1)
 	r.FailedReplications = f.failedReplications()
 	r.OverdueBackups = f.overdueBackups()
 	return r.State

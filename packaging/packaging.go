@@ -62,6 +62,12 @@ const PackagedProgram = "/usr/bin/quorate"
 // FlagsFile has the user's flags for the exporter.
 const FlagsFile = "/etc/default/quorate"
 
+// DropInFile has the flags that `quorate setup` gives the exporter.
+const DropInFile = "/etc/systemd/system/quorate.service.d/cluster.conf"
+
+// OpenByChoice is a line in DropInFile. It stores the answer --no-secure. Later releases read it, so it must not change.
+const OpenByChoice = "# No TLS and no login, as chosen with --no-secure or secure: false.\n"
+
 // LocalOnlySetting is the line with which the first installation of the package limits the exporter to its own machine. postinst writes it
 // to the drop-in that `quorate setup` replaces.
 const LocalOnlySetting = "Environment=QUORATE_LISTEN_ADDRESS=127.0.0.1:9921\n"

@@ -310,6 +310,21 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md
           summary: Some values of Proxmox VE on node {{ $labels.node }} are out of date{{ with $labels.cluster }} ({{ . }}){{ end }}
 
+      # The fault that QuorateExporterOpen reports.
+      - record: quorate:exporter_open
+        expr: max by (cluster, node) (quorate_exporter_open{job=~"proxmox|ceph|quorate-ceph"})
+
+      - alert: QuorateExporterOpen
+        expr: ((last_over_time(quorate:exporter_open[2h]) or last_over_time(quorate:exporter_open:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 1h # time to run `quorate setup` after an upgrade
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          description: Each machine that reaches it can read the names of guests, software versions and serial numbers.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterOpen.md
+          summary: The exporter{{ with $labels.node }} on node {{ . }}{{ end }} has no login{{ with $labels.cluster }} ({{ . }}){{ end }}
+
       # The fault that QuorateCertificateNotRenewed reports.
       - record: quorate:certificate_not_renewed
         expr: max by (cluster, node) (quorate_certificate_renewal_failed{job=~"proxmox|ceph|quorate-ceph"})
@@ -361,6 +376,9 @@ groups:
 
       - record: quorate:facts_old:last_7d
         expr: last_over_time(quorate:facts_old[6d22h])
+
+      - record: quorate:exporter_open:last_1d
+        expr: last_over_time(quorate:exporter_open[22h])
 
       - record: quorate:certificate_not_renewed:lasting:last_1d
         expr: last_over_time(quorate:certificate_not_renewed:lasting[22h])

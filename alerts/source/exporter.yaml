@@ -247,6 +247,19 @@ groups:
         end: the values of Proxmox VE on node {{ $labels.node }} are current again
         description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
 
+      - alert: QuorateExporterOpen
+        fault: max by (cluster, node) (quorate_exporter_open)
+        recorded_as: quorate:exporter_open
+        steady: true
+        hold: 1d
+        for: 1h # time to run `quorate setup` after an upgrade
+        severity: warning
+        about: [node]
+        short: The exporter has no login
+        title: 'The exporter{{ with $labels.node }} on node {{ . }}{{ end }} has no login'
+        end: the exporter{{ with $labels.node }} on node {{ . }}{{ end }} has a login, or is open on purpose
+        description: 'Each machine that reaches it can read the names of guests, software versions and serial numbers.'
+
       # With TLS from `quorate setup`, each exporter renews its own certificate. Without it, the metric is 0.
       - alert: QuorateCertificateNotRenewed
         fault: max by (cluster, node) (quorate_certificate_renewal_failed)

@@ -910,6 +910,13 @@ cases:
     fires:
       QuorateFaultsNotSaved{node="pve1"}: 30m
 
+  - name: one exporter stays open, and another one gets a login after 10 minutes
+    series:
+      - 1 quorate_exporter_open{node="pve1"} = 1
+      - 2 quorate_exporter_open{node="pve2"} = 1x40 0x120
+    fires:
+      QuorateExporterOpen{node="pve1"}: 20m
+
   - name: an exporter with only a token is stopped while a node, an OSD, a failover and a guest are repaired
     remote: true
     series:

@@ -56,6 +56,7 @@ const (
 	NodeNotBack               Code = "NodeNotBack"
 	NodeServiceDown           Code = "NodeServiceDown"
 	NodeStatusUnknown         Code = "NodeStatusUnknown"
+	QuorateExporterOpen       Code = "QuorateExporterOpen"
 	QuorateSourceDown         Code = "QuorateSourceDown"
 	QuorateSourceStuck        Code = "QuorateSourceStuck"
 	QuorateTokenExpires       Code = "QuorateTokenExpires"

@@ -43,10 +43,13 @@ type State struct {
 	Disks      []Disk
 	Networks   []Network
 	BadPorts   []BadPort
-	LastSeen   []LastSeen                  // the last known name and status of guests, for when their node reports nothing
-	Locking    map[string]pve.LockingTasks // the running tasks that can lock a guest, by node; no entry if they are unknown
-	Shutdown   time.Time                   // when `quorate shutdown` began; zero once the guests have been started again
-	Unread     map[Part]error              // why parts could not be read
+
+	IsExporterOpen bool // other machines can read this exporter without a login, and its user has not chosen that
+
+	LastSeen []LastSeen                  // the last known name and status of guests, for when their node reports nothing
+	Locking  map[string]pve.LockingTasks // the running tasks that can lock a guest, by node; no entry if they are unknown
+	Shutdown time.Time                   // when `quorate shutdown` began; zero once the guests have been started again
+	Unread   map[Part]error              // why parts could not be read
 
 	// The next fields come from the exporter's memory of faults (faults.Tracker). SetPager adds to Ended.
 	Absences    []Absence

@@ -41,6 +41,7 @@ func (p *Program) useDefaultAddress(log *slog.Logger) {
 	}
 
 	*p.Web.WebListenAddresses = p.ListenAddresses()
+	p.hasDefaultAddress = true
 	if (*p.Web.WebListenAddresses)[0] == loopbackAddress && !*p.Web.WebSystemdSocket {
 		log.Info("listening only on localhost; to open the port to other machines, add --web.listen-address=:" + DefaultPort +
 			", and --web.config.file for TLS and a login")

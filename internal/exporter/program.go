@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/packaging"
 )
 
 // HalfFlag is the hidden flag that says which of the two processes this one is.
@@ -54,6 +55,8 @@ type Program struct {
 	StateHome     func() (string, error) // returns the directory in which the user's programs keep their state
 
 	ExpandFiles privsep.Expander
+
+	hasDefaultAddress bool // the user has set no listen address
 }
 
 // Run serves until SIGTERM or SIGINT.
@@ -199,6 +202,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		return nil, nil, err
 	}
 
+	src.IsOpen = p.isOpenUnasked(src.Certificate != nil, packaging.DropInFile) // only a node has that source
 	exporter, err := p.Exporter(src, log)
 	if err != nil {
 		return nil, nil, err

@@ -69,6 +69,7 @@ func ownRisks(s cluster.State) (all []cluster.Problem) {
 	}
 	all = append(all, poolRisks(s)...)
 	all = append(all, serviceRisks(s)...)
+	all = append(all, openExporterRisks(s)...)
 
 	for _, d := range s.Disks {
 		all = append(all, DiskRisks(s, d)...)

@@ -25,6 +25,23 @@ func serviceRisks(s cluster.State) (all []cluster.Problem) {
 	return all
 }
 
+// openExporterRisks returns a risk if the exporter has no login, and its user has not chosen that.
+func openExporterRisks(s cluster.State) []cluster.Problem {
+	if !s.IsExporterOpen {
+		return nil
+	}
+	subject := s.Reader
+	if s.Remote {
+		subject = "exporter"
+	}
+	return []cluster.Problem{{
+		Code:     cluster.QuorateExporterOpen,
+		Severity: cluster.Warning,
+		Subject:  subject,
+		Text:     "other machines can read this exporter without a login",
+	}}
+}
+
 // hangProblems returns a problem for each request of a remote exporter that a node has not answered.
 func hangProblems(s cluster.State) (all []cluster.Problem) {
 	for _, h := range s.HangingRequests {

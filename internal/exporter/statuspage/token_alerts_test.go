@@ -39,7 +39,7 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 	for code := range strings.FieldsSeq(`BackupFailed CephHealthError CephHealthWarning CephMonDown CephMonitorsUnreachable CephOSDDown
 		CephOSDNearFull CephPGsDegraded CephPGsInactive ClusterQuorumAtRisk ClusterQuorumLost ClusterUnreachable CorosyncQdeviceLost GuestBackupOld GuestDown
 		GuestStorageLost HAFailoverFailed HAManagerDead HAMigrationFailed NodeDown NodeNotBack NodeRebootedUnexpectedly NodeStatusUnknown
-		QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
+		QuorateExporterOpen QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
 		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded
 		CephNoActiveMgr CephObjectsUnfound CephOSDFlapping CephPoolFull ContainerDiskFull ThinPoolMetadataFull ZFSPoolUnavailable`) {

@@ -42,6 +42,7 @@ func alertsWithoutCases() []missingCase {
 		{"CorosyncLinkDown", tokenWay, "a token does not have this alert: the API does not show the links"},
 		{"NodeClusterServiceDown", tokenWay, "a token does not have this alert: such a node is offline in the API"},
 		{"QuorateDown", tokenWay, "a token does not have this alert: it has only one exporter"},
+		{"QuorateExporterOpen", "", "it follows from the flags of the exporter, which change only with a restart, and it needs no state"},
 
 		{"QuorateClustersMixed", "", ofPrometheus},
 		{"QuorateExporterTooOld", "", ofPrometheus},

@@ -114,6 +114,7 @@ NodeServiceDown warning quorum daemon node
 NodeStatusUnknown warning exporter node
 QuorateClustersMixed warning exporter
 QuorateDown warning exporter instance node
+QuorateExporterOpen warning exporter node
 QuorateExporterTooOld warning exporter instance node
 QuorateFaultsNotSaved warning exporter node
 QuorateNoTargets warning exporter

@@ -271,6 +271,8 @@ func About(alert string) []string {
 		return []string{"node"}
 	case "QuorateDown":
 		return []string{"node"}
+	case "QuorateExporterOpen":
+		return []string{"node"}
 	case "QuorateExporterTooOld":
 		return []string{"node"}
 	case "QuorateFactsOld":

@@ -39,7 +39,7 @@ const (
 	programPath  = "/usr/local/bin/quorate"
 	packagedPath = packaging.PackagedProgram
 	unitPath     = "/etc/systemd/system/quorate.service"
-	dropInPath   = "/etc/systemd/system/quorate.service.d/cluster.conf"
+	dropInPath   = packaging.DropInFile
 
 	programUpload    = programPath + ".new"        // renamed to programPath once it is complete
 	exporterStateDir = "/var/lib/quorate-exporter" // the StateDirectory of the unit

@@ -11,10 +11,6 @@ import (
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
-// openByChoice is a line in the systemd drop-in of each node. It stores the answer --no-secure. Later releases read it, so it must not
-// change.
-const openByChoice = "# No TLS and no login, as chosen with --no-secure or secure: false.\n"
-
 // accessPath identifies TLS and the login in a plan. It is not the path of a file.
 const accessPath = "secure"
 
@@ -22,7 +18,7 @@ const accessPath = "secure"
 type installedAccess struct {
 	secured    []string // with the certificate and the login of the cluster
 	ownTLS     []string // the user has set --web.config.file
-	chosenOpen []string // with the line openByChoice
+	chosenOpen []string // with the line packaging.OpenByChoice
 	localOnly  []string // the package was never set up, and serves only its own machine
 }
 
@@ -45,7 +41,7 @@ func readInstalledAccess(o *op.Op) (a installedAccess, err error) {
 		switch {
 		case usesClusterLogin(f.dropIn):
 			a.secured = append(a.secured, f.node)
-		case strings.Contains(f.dropIn, openByChoice):
+		case strings.Contains(f.dropIn, packaging.OpenByChoice):
 			a.chosenOpen = append(a.chosenOpen, f.node)
 		case isLocalOnly(f.dropIn) && !listenFlag.MatchString(f.flags): // the user's address overrides the drop-in
 			a.localOnly = append(a.localOnly, f.node)

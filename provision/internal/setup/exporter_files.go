@@ -85,7 +85,7 @@ func exporterSettings(e *op.Env, access accessChoice, prometheus string) nodeFil
 
 	header := fileHeader
 	if access == accessOpen {
-		header += openByChoice
+		header += packaging.OpenByChoice
 	}
 	return nodeFile{
 		kind: "settings", path: dropInPath, mode: "0644", data: []byte(header + packaging.ClusterArguments(flags...)),
