@@ -8,6 +8,9 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -74,11 +77,8 @@ func serveDemo(ctx context.Context, l *Lab, firstPort string, ready func()) erro
 		pages.Status = append(pages.Status, publish(l.forwarder(ctx, exporterAddress, node)))
 		serve(node, mailAddress, eachConnection(func(conn net.Conn) { l.receiveMail(node, conn) }))
 	}
-	pages.Alertmanager = publish(l.forwarder(ctx, alertmanagerAddress, l.Nodes()...))
-	pages.Messages = publish(func(listener net.Listener) {
-		server := &http.Server{Handler: l.messagePage(), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
-		_ = server.Serve(listener) // until the listener is closed
-	})
+	pages.Alertmanager = publish(httpServer(http.HandlerFunc(l.forwardToAlertmanager)))
+	pages.Messages = publish(httpServer(l.messagePage()))
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("%w (choose other ports with --port)", errs[0])
 	}
@@ -88,6 +88,38 @@ func serveDemo(ctx context.Context, l *Lab, firstPort string, ready func()) erro
 	ready()
 	<-ctx.Done()
 	return nil
+}
+
+// httpServer returns a server that runs until its listener is closed.
+func httpServer(handler http.Handler) func(net.Listener) {
+	return func(listener net.Listener) {
+		server := &http.Server{Handler: handler, ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
+		_ = server.Serve(listener) // the error is that the listener is closed
+	}
+}
+
+// forwardToAlertmanager passes a request on to the first pager that accepts a connection. It adds the login of that pager, because the
+// pages of the demo have none.
+func (l *Lab) forwardToAlertmanager(w http.ResponseWriter, r *http.Request) {
+	for _, node := range l.Nodes() {
+		password, err := os.ReadFile(l.diskPath(node, pagerDir+"/password"))
+		if err != nil {
+			continue
+		}
+		conn, err := l.Dial(r.Context(), node, "tcp4", alertmanagerAddress)
+		if err != nil {
+			continue
+		}
+
+		proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: alertmanagerAddress})
+		dial := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+		proxy.Transport = &http.Transport{DialContext: dial, DisableKeepAlives: true}
+		r.SetBasicAuth("quorate-pager", string(password))
+		proxy.ServeHTTP(w, r)
+		_ = conn.Close() // the transport has usually closed it
+		return
+	}
+	http.Error(w, "no pager runs", http.StatusBadGateway)
 }
 
 // forwarder returns a server that passes each connection on to an address, on the first of the nodes that accepts it. It does
