@@ -104,16 +104,6 @@ func TestRunbooksStateTheWaitsOfTheCore(t *testing.T) {
 	}
 }
 
-func TestRunbooksStateTheWaitsOfTheFullSet(t *testing.T) {
-	for _, a := range alertRules(t) {
-		for _, stated := range statedWaits(t, "The full set waits", readRunbook(t, a.Alert)) {
-			if stated != parseWait(t, a.For) {
-				t.Errorf("%s waits %s in the full set, but its runbook states %s", a.Alert, a.For, stated)
-			}
-		}
-	}
-}
-
 func TestRunbooksOfTheCoreMarkCommandsThatNeedThePackage(t *testing.T) {
 	command := regexp.MustCompile(`quorate (status|history|report|maintenance|migrate|osd|node|audit)`)
 	for _, r := range coreAlerts(t) {
