@@ -146,8 +146,8 @@ func TestEachRecipeHasTheFlagForRestartsWithItsFile(t *testing.T) {
 	const step = "`--rules.alert.for-grace-period=0s` to `ARGS` in `/etc/default/prometheus`"
 	pages := manualPages(t)
 	for name, heading := range map[string]string{
-		guideByHand:                      stepsByHand,
-		"docs/04-prometheus.md":          "Check the setup",
+		guideByHand:             stepsByHand,
+		"docs/04-prometheus.md": "Check the setup",
 	} {
 		if !strings.Contains(recipeSection(t, pages[name], heading), step) {
 			t.Errorf("%s: %q lacks %s", name, heading, step)
