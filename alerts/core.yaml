@@ -1108,7 +1108,8 @@ groups:
           summary: The exporter{{ with $labels.node }} on {{ . }}{{ end }} has no login
           description: >-
             Each machine that reaches the exporter{{ with $labels.node }} on {{ . }}{{ end }} can read the names of guests, software versions and serial numbers.
-            First step: With the package, run `quorate setup --secure` on a node. With only a token, run `quorate connect NODE` on the machine of the exporter.
+            First step: If Prometheus runs on the same machine, give the exporter `--web.listen-address=localhost:9921`, and restart it.
+            With the package, run `quorate setup --secure` instead.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterOpen.md
 
       # Several clusters or standalone nodes have the same label cluster, or none.

@@ -5,6 +5,7 @@ tests:
   - name: pve1 stays open for 70 minutes, and pve2 for 20
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'quorate_exporter_open{cluster="a",job="proxmox",instance="pve1:9921",node="pve1"}', values: '1x69 0x30'}
       - {series: 'quorate_exporter_open{cluster="a",job="proxmox",instance="pve2:9921",node="pve2"}', values: '1x19 0x80'}
     alert_rule_test:
