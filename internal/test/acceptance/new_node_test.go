@@ -66,7 +66,7 @@ func TestLabANewNodeIsScrapedWithTheOldCA(t *testing.T) {
 	const fourth = "    - {name: pve4, management: 10.77.0.4, nics: {mgmt: {address: 10.77.0.4, port: eno1}, second: {address: 10.77.1.4, port: eno2}}}\n"
 	w.write(t, "cluster.yaml", strings.Replace(clusterWithoutCeph, "  monitoring:", fourth+"  monitoring:", 1))
 	useTheJobOfSetup(t, w)
-	w.awaitSeries(t, `pve_cluster_quorum{instance="pve4:9921"} == 1 and on () count(up == 1) == 4`)
+	w.awaitSeries(t, `pve_cluster_quorum{instance="pve4:9921"} == 1 and on () count(up{job="quorate-home"} == 1) == 4`)
 	w.awaitSeries(t, `absent(ALERTS{alertname="NodeNotMonitored"})`)
 	w.wantNoSeries(t, `max_over_time(ALERTS{alertname="NodeNotMonitored", node!="pve4"}[1h])`)
 	w.wantNoSeries(t, `min_over_time(up{job="quorate-home"}[1h]) == 0`)
