@@ -30,7 +30,9 @@ func (d *debian) addTeam(t *testing.T) {
 	route := teamAdvice(t, "(?s)```\n(.*?)```")
 	d.edit(alertmanagerYML, "\n  routes:\n", "\n  routes:\n"+route)
 	d.edit(alertmanagerYML, "\nreceivers:\n", "\nreceivers:\n  - {name: web-team, webhook_configs: [{url: 'https://chat.example/web'}]}\n")
-	must(d.run(t.Context(), "systemctl", "reload", alertmanager))
+	if err := d.onUnit("reload", alertmanager); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestTheManualsRouteForATeamTakesNoAlertFromOurReceivers(t *testing.T) {
