@@ -986,9 +986,10 @@ groups:
 
       # A node is in the cluster, or reboots, and no target has answered as that node in the last day. Such a target can also be down,
       # which QuorateDown reports, so there must be fewer targets than nodes too. An exporter with only a token has none of these metrics.
+      # The offset gives each target of a new job the time for its first scrape.
       - alert: NodeNotMonitored
         expr: |
-          last_over_time((group by (cluster, node) (corosync_member_up and max_over_time(corosync_member_up[20m]) == 1)
+          last_over_time((group by (cluster, node) (corosync_member_up and max_over_time(corosync_member_up[20m] offset 30s) == 1)
             unless on (cluster, node) (last_over_time(quorate_node_info[1d]) and on (cluster, job, instance) up)
             unless on (cluster, node) quorate_alert_excused{alert="NodeNotMonitored"}
             and on (cluster) count by (cluster) (up and on (cluster, job) corosync_member_up)

@@ -507,7 +507,7 @@ cases:
       - 2 quorate_node_info{node="pve2"} = 1
       - 123 corosync_member_up{node="pve4"} = 1
     fires:
-      NodeNotMonitored{node="pve4"}: 30m
+      NodeNotMonitored{node="pve4"}: 30m30s
 
   - name: a fourth node is no target and reboots, while the exporter of another node is dead
     gone: [2]
@@ -518,7 +518,7 @@ cases:
       - 13 quorate_node_failed{node="pve4"} = _x128 0x39 stale
     fires:
       QuorateDown{instance="pve2:9921", node="pve2"}: 15m15s
-      NodeNotMonitored{node="pve4"}: 30m
+      NodeNotMonitored{node="pve4"}: 30m30s
     lasts: 50m
 
   - name: a fourth node becomes a target after 35 minutes
@@ -529,7 +529,7 @@ cases:
       - 4 up = _x140 1x100
       - 4 quorate_node_info{node="pve4"} = _x140 1x100
     fires:
-      NodeNotMonitored{node="pve4"}: 30m
+      NodeNotMonitored{node="pve4"}: 30m30s
     ends: 37m
 
   - name: a fourth node is a target, but has no exporter yet
@@ -541,6 +541,14 @@ cases:
     fires:
       QuorateDown{instance="pve4:9921", node="pve4"}: 15m
     lasts: 35m
+
+  - name: a new job reads one node before the others
+    series:
+      - 23 up = _ 1x239
+      - 1 quorate_node_info{node="pve1"} = 1
+      - 2 quorate_node_info{node="pve2"} = _ 1x239
+      - 3 quorate_node_info{node="pve3"} = _ 1x239
+    ends: 15s
 
   - name: a node is removed together with its target
     series:

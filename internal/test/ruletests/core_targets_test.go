@@ -13,7 +13,7 @@ import (
 func TestCoreReportsANodeWithoutATargetUnlessThatIsNormal(t *testing.T) {
 	testkit.Slow(t)
 	const member = `123 corosync_member_up{node="pve4"} = `
-	reported := map[string]model.Duration{`NodeNotMonitored{node="pve4"}`: model.Duration(30 * time.Minute)}
+	reported := map[string]model.Duration{`NodeNotMonitored{node="pve4"}`: model.Duration(30*time.Minute + 30*time.Second)}
 
 	for name, tt := range map[string]struct {
 		file   string
