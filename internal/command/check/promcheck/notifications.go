@@ -7,9 +7,11 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
@@ -34,15 +36,17 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 		switch {
 		case attempts[kind] == 0, !c.sendsBy(kind, samples):
 		case failures[kind] >= attempts[kind]:
-			items = append(items, failed(name, "each attempt to send by "+kind+" has failed since Alertmanager started",
+			items = append(items, failed(name, "each attempt to send by "+c.counted(kind)+" has failed since Alertmanager started",
 				"correct the address, password or template that the log of Alertmanager names; then reload it, and send a test alert"))
 		case failures[kind] > attempts[kind]/2 && slices.Contains(tested, kind):
 			// The failures are older than a repair, or they are those of another receiver.
 			found := fmt.Sprintf("the test alert was sent by %s; %.0f other attempts have failed since Alertmanager started", kind, failures[kind])
 			items = append(items, warning(name, found, "none, unless the log of Alertmanager has new errors; a restart resets these counters"))
 		case failures[kind] > attempts[kind]/2:
-			items = append(items, unknown(name, "most attempts to send by "+kind+" have failed since Alertmanager started",
+			items = append(items, unknown(name, "most attempts to send by "+c.counted(kind)+" have failed since Alertmanager started",
 				"correct what the log of Alertmanager names; then reload it, and add --test-alert; a restart resets these counters"))
+		case c.sendsHeartbeatBy(kind) && !slices.Contains(tested, kind):
+			items = append(items, untested(name, "the counters of "+kind+" include the heartbeat, so delivery is unknown", "add --test-alert"))
 		default:
 			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
 		}
@@ -52,6 +56,23 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 		return []check.Item{untested(name, "none since Alertmanager started, so delivery is unknown", "add --test-alert; for a pager, run `quorate pager test`")}
 	}
 	return orGood(items, name, "attempts since Alertmanager started: "+strings.Join(counts, "; "))
+}
+
+// sendsHeartbeatBy reports whether the counters of an integration include the heartbeat, which is sent once a minute. Our receivers for it
+// use the integration for Discord, as those for ntfy do.
+func (c routing) sendsHeartbeatBy(kind string) bool {
+	return kind == "discord" && slices.ContainsFunc(c.Receivers, func(r receiver) bool {
+		_, usesDiscord := r.Others["discord_configs"]
+		return usesDiscord && (r.Name == pager.HeartbeatReceiver || r.Name == ammerge.HeartbeatReceiver)
+	})
+}
+
+// counted names what the counters of some integrations count, after the words "send by".
+func (c routing) counted(kinds ...string) string {
+	if slices.ContainsFunc(kinds, c.sendsHeartbeatBy) {
+		return list(kinds) + " (or to the heartbeat's URL)"
+	}
+	return list(kinds)
 }
 
 // readCounters returns the attempts to send a message, and the failed ones, by integration.

@@ -97,7 +97,11 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 		}
 
 		failing = slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return now.failed[kind] <= before.failed[kind] })
-		hasUnsent := slices.ContainsFunc(kinds, func(kind string) bool { return now.sent[kind] <= before.sent[kind] })
+		hasUnsent := slices.ContainsFunc(kinds, func(kind string) bool {
+			// A heartbeat raises the counter also while the request with the test message hangs.
+			isUnderWay := c.sendsHeartbeatBy(kind) && now.unfinished[kind] > before.unfinished[kind]
+			return now.sent[kind] <= before.sent[kind] || isUnderWay
+		})
 		// If a counter rises before the test alert is due, it has counted the message of another alert. So success counts only from
 		// notBefore on.
 		isSent := !hasUnsent && !time.Now().Before(notBefore)
@@ -108,7 +112,7 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 	case suppressor != "":
 		return unknown(testItem, "not sent to "+receivers+", because it is suppressed by "+suppressor, "run this check again when that has ended")
 	case len(failing) > 0:
-		return failed(testItem, "an attempt to send by "+list(failing)+" has failed, for "+receivers, "correct the address, password or template that the log of Alertmanager names")
+		return failed(testItem, "an attempt to send by "+c.counted(failing...)+" has failed, for "+receivers, "correct the address, password or template that the log of Alertmanager names")
 	case errors.Is(err, wait.ErrTimeout):
 		return unknown(testItem, "Alertmanager has not sent it to "+receivers, "check the time intervals of that route, and the log of Alertmanager")
 	case err != nil:
@@ -143,7 +147,10 @@ func (c routing) integrationsOf(labels amroute.Labels) (kinds []string, due dueT
 }
 
 // progress has Alertmanager's counts of successful and of failed attempts to send a message, by integration.
-type progress struct{ sent, failed map[string]float64 }
+type progress struct {
+	sent, failed map[string]float64
+	unfinished   map[string]float64 // messages that Alertmanager has begun, and has neither sent nor given up
+}
 
 func readProgress(ctx context.Context, p client.Pager) (progress, error) {
 	metrics, err := p.AlertmanagerMetrics(ctx)
@@ -151,10 +158,15 @@ func readProgress(ctx context.Context, p client.Pager) (progress, error) {
 		return progress{}, err
 	}
 	attempts, failures := readCounters(metrics)
+	begun := byIntegration(metrics, "alertmanager_notifications_total")
+	givenUp := byIntegration(metrics, "alertmanager_notifications_failed_total")
+
+	now := progress{sent: map[string]float64{}, failed: failures, unfinished: map[string]float64{}}
 	for kind := range attempts {
-		attempts[kind] -= failures[kind]
+		now.sent[kind] = attempts[kind] - failures[kind]
+		now.unfinished[kind] = begun[kind] - givenUp[kind] - now.sent[kind]
 	}
-	return progress{sent: attempts, failed: failures}, nil
+	return now, nil
 }
 
 // suppressorOf returns what suppresses the test alert in Alertmanager, such as a silence, or "" if nothing does.
