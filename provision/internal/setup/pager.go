@@ -122,6 +122,11 @@ func (s *pagerStep) planNode(o *op.Op, node string, c install.Config) ([]engine.
 	if err != nil || len(changes) == 0 {
 		return nil, err
 	}
+	if !runsExporterStep(o) { // that step upgrades the program first
+		if err := checkRelayVersion(o, node, c.Program); err != nil {
+			return nil, err
+		}
+	}
 	return append(changes, limitNotes(c, c.Pagers[i])...), nil
 }
 

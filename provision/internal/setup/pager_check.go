@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/prometheus/common/version"
+
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager/install"
@@ -30,6 +32,23 @@ func checkPagerFiles(o *op.Op, node string, c install.Config, files []install.Fi
 		return op.Advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
 	}
 	return err
+}
+
+// versionWithoutLogin matches the output of --version of the releases before 0.15.0.
+var versionWithoutLogin = regexp.MustCompile(`version (0\.(?:\d|1[0-4])\.\S+)`)
+
+// checkRelayVersion refuses a program whose relay cannot log in to Alertmanager. That relay would not send the alerts that end before their
+// webhook, nor a loss of quorum before the node is fenced.
+func checkRelayVersion(o *op.Op, node, program string) error {
+	text, err := o.Output(node, nodes.Query(program, "--version"))
+	if op.CommandFailed(err) { // the wait for the services reports a program that does not run
+		return nil
+	}
+	found := versionWithoutLogin.FindStringSubmatch(text)
+	if err != nil || found == nil || found[1] == version.Version {
+		return err
+	}
+	return op.Advise(fmt.Errorf("quorate %s is too old for this pager", found[1]), node, "run `quorate setup`, which upgrades it first")
 }
 
 // checkOwnRules checks the user's own alert rules with promtool on a node. Prometheus would not start with a faulty rule.

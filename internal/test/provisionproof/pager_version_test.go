@@ -1,0 +1,25 @@
+package provisionproof
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/provision"
+)
+
+func TestAPagerGetsNoLoginThatItsProgramLacks(t *testing.T) {
+	testkit.Slow(t)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
+	apply(t, w)
+	output(t, w, 2, "rm -f "+pager.PasswordFile)
+	installPagers := applyEdited(func(s *provision.Session) { s.Options.Target = []string{"pager"} })
+
+	upgrade := w.Fake.Inject(pvesim.Rule{Command: "quorate --version", Body: "quorate, version 0.14.0 (branch: main, revision: 24f8d7a6)\n"})
+	refused(t, w, installPagers, "quorate 0.14.0 is too old for this pager", "run `quorate setup`")
+
+	upgrade()
+	expect(t, w, installPagers, operation.ExitOK)
+}
