@@ -41,7 +41,7 @@ var versionWithoutLogin = regexp.MustCompile(`version (0\.(?:\d|1[0-4])\.\S+)`)
 // webhook, nor a loss of quorum before the node is fenced.
 func checkRelayVersion(o *op.Op, node, program string) error {
 	text, err := o.Output(node, nodes.Query(program, "--version"))
-	if op.CommandFailed(err) { // the wait for the services reports a program that does not run
+	if nodes.ExitedWith(err, exitCommandNotFound) { // the wait for the services reports a missing program
 		return nil
 	}
 	found := versionWithoutLogin.FindStringSubmatch(text)
