@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pager/selftest"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -64,6 +65,7 @@ type testNode struct {
 	Node
 	chain        selftest.Chain
 	alertmanager *exec.Cmd
+	alertsURL    string              // of Alertmanager, with the login
 	start        map[string][]string // commands of the units
 }
 
@@ -110,6 +112,7 @@ func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...s
 		Report: func(line string) { t.Logf("%s: %s", self.Name, line) },
 	}}
 	n.chain.Password = func(context.Context) (string, error) { return c.Login.Password, nil }
+	n.alertsURL = "http://" + secure.PagerUser + ":" + c.Login.Password + "@" + pager.Local(alertmanager) + "/api/v2/alerts"
 	n.alertmanager = run(t, start[pager.AlertmanagerUnit]...)
 	return n
 }
@@ -215,7 +218,7 @@ func TestPagersReachPeople(t *testing.T) {
 	// All Alertmanagers have this alert.
 	for _, n := range nodes {
 		fault := `[{"labels":{"alertname":"Fault","cluster":"home","severity":"critical"},"annotations":{"summary":"A fault"}}]`
-		if code, text := post(t, n.chain.Alertmanager+"/api/v2/alerts", fault); code != http.StatusOK {
+		if code, text := post(t, n.alertsURL, fault); code != http.StatusOK {
 			t.Fatal(code, text)
 		}
 	}

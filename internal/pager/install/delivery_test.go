@@ -244,7 +244,7 @@ func TestEachReceiverGetsAMessageOnce(t *testing.T) {
 	for _, n := range nodes {
 		fault := `[{"labels":{"alertname":"Fault","cluster":"home","severity":"critical"},"annotations":{"summary":"A fault"}}]`
 		poll.Until(t, "Alertmanager", func() bool {
-			resp, err := http.Post(n.chain.Alertmanager+"/api/v2/alerts", "application/json", strings.NewReader(fault))
+			resp, err := http.Post(n.alertsURL, "application/json", strings.NewReader(fault))
 			if err == nil {
 				_ = resp.Body.Close()
 			}

@@ -36,7 +36,7 @@ func TestAGroupOfThousandsOfAlertsIsSent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, text := post(t, n.chain.Alertmanager+"/api/v2/alerts", string(body)); code != http.StatusOK {
+	if code, text := post(t, n.alertsURL, string(body)); code != http.StatusOK {
 		t.Fatal(code, text)
 	}
 	poll.Until(t, "the message", func() bool { return people.with("The group has 1500 further alerts") > 0 })

@@ -36,7 +36,7 @@ func TestAFaultThatReturnsAfterASilenceIsSent(t *testing.T) {
 				t.Helper()
 				const alert = `[{"labels":{"alertname":"Fault","severity":%q},"annotations":{"summary":%q},"startsAt":%q,"endsAt":%q}]`
 				body := fmt.Sprintf(alert, severity, summary, start.Format(time.RFC3339Nano), end.Format(time.RFC3339Nano))
-				if code, text := post(t, n.chain.Alertmanager+"/api/v2/alerts", body); code != http.StatusOK {
+				if code, text := post(t, n.alertsURL, body); code != http.StatusOK {
 					t.Fatal(code, text)
 				}
 			}
