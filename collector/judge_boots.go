@@ -3,9 +3,11 @@ package collector
 import (
 	"strconv"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-var unexpectedBoot = NewGauge("quorate_unexpected_boot_uptime_seconds",
+var unexpectedBoot = NewGauge(metricname.UnexpectedBootUptime,
 	"Time since the last boot of the node, if its journal or its tasks show no shutdown before it. Else absent. Label boot is different for "+
 		"each boot: it is the value of quorate_boot_id, or with only a token the start of the boot's task Start all.", "node", "reason", "boot")
 

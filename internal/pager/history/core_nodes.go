@@ -125,7 +125,7 @@ func nodeMatchers(s span) string {
 // readCrashes returns an absence for each boot without a shutdown, from when the node was last seen in the cluster. Nothing else shows a
 // crash if the node was back between two scrapes, or if no node had quorum.
 func (b *builder) readCrashes() (all []nodeAbsence, err error) {
-	const uptime = "quorate_unexpected_boot_uptime_seconds"
+	const uptime = metricname.UnexpectedBootUptime
 	firstReports, err := b.query(fmt.Sprintf("min by (cluster, node, boot) (%s unless %[1]s offset %.0fs)", uptime, b.step.Seconds()))
 	if err != nil {
 		return nil, err

@@ -26,6 +26,7 @@ func readByCommands() []string {
 		metricname.PagerAlertStartTimestamp,
 		metricname.UpdatesPending,
 		metricname.RebootPending,
+		metricname.UnexpectedBootUptime,
 		metricname.PagerAlertSinceTimestamp,
 		metricname.RingChangeTimestamp,
 		metricname.PagerFileLostTimestamp,

@@ -16,6 +16,7 @@ const (
 	NodeHwmonSensorLabel = "node_hwmon_sensor_label"
 	NodeHwmonTempCelsius = "node_hwmon_temp_celsius"
 	RebootPending        = "quorate_reboot_pending"
+	UnexpectedBootUptime = "quorate_unexpected_boot_uptime_seconds"
 	UpdatesPending       = "quorate_updates_pending"
 )
 
