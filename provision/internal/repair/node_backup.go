@@ -45,7 +45,7 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 		files, err = encrypted(files, recipients)
 	} else {
 		o.Report.Progress(member, "no online node has `quorate backup timer`, so the copy is not encrypted, and lacks the files "+
-			"that can have keys or passwords")
+			"that can have keys or passwords, except the settings of guests")
 		delete(files, nodes.CephKeysFile)
 		delete(files, nodes.CephOptionsFile) // modules of the manager keep passwords there
 		files[clusterArchive], err = withoutSecrets(files[clusterArchive])
