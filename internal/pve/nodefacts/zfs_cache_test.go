@@ -74,8 +74,8 @@ func historySite(t *testing.T, urls ...int) (s *site, play func(time.Duration)) 
 
 func TestAnotherNodeGivesTheCachesIfOneFails(t *testing.T) {
 	for name, tt := range map[string]struct {
-		rule pvesim.Rule
-		gaps int
+		rule    pvesim.Rule
+		maxGaps int // the nodes are asked at the same time, so another one can take over in the same round or in the next
 	}{
 		"its rrdcached hangs": {pvesim.Rule{Path: "/nodes/*/rrddata", Node: 1, Status: 596, Reason: "Connection timed out"}, 0},
 		"its systemctl hangs": {pvesim.Rule{Path: "/nodes/pve1/services/*/state", Status: 596, Reason: "Connection timed out"}, 0},
@@ -94,7 +94,9 @@ func TestAnotherNodeGivesTheCachesIfOneFails(t *testing.T) {
 					gaps++
 				}
 			}
-			want(t, "scrapes without the sizes", gaps, tt.gaps)
+			if gaps > tt.maxGaps {
+				t.Errorf("%d scrapes without the sizes, want at most %d", gaps, tt.maxGaps)
+			}
 		})
 	}
 }
