@@ -17,7 +17,10 @@ func commandsOf(t *testing.T, args ...string) string {
 	t.Helper()
 	flags := []string{"-C", "..", "--no-print-directory", "--dry-run"}
 	cmd := exec.CommandContext(t.Context(), "make", append(flags, args...)...)
-	cmd.Env = append(os.Environ(), "MAKEFLAGS=") // it has the variables of the make that runs this test
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { // the arguments of the make that runs this test
+		name, _, _ := strings.Cut(entry, "=")
+		return slices.Contains([]string{"MAKEFLAGS", "PART", "ONLY"}, name)
+	})
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("make --dry-run %s: %v\n%s", args, err, out)
