@@ -115,8 +115,8 @@ func TestWrongValueInTheInventory(t *testing.T) {
 				"read_bytes_sec write_bytes_sec read_op_per_sec write_op_per_sec",
 		},
 		{path: "/nodes/pve1/ceph/osd", read: ofNode(pve.ReadOSDs, "pve1"), nullable: "device_class"},
-		{path: "/nodes/pve1/ceph/mon", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
-		{path: "/nodes/pve1/ceph/mgr", read: daemons, optional: "ceph_version_short", nullable: "host addr"},
+		{path: "/nodes/pve1/ceph/mon", read: daemons, optional: "ceph_version ceph_version_short", nullable: "host addr"},
+		{path: "/nodes/pve1/ceph/mgr", read: daemons, optional: "ceph_version ceph_version_short", nullable: "host addr"},
 		{
 			path: "/nodes/pve1/ceph/pool", read: pools,
 			optional: "bytes_used percent_used", nullable: "application_metadata crush_rule_name pg_autoscale_mode",
