@@ -212,7 +212,9 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	}
 	c.contains("the message", withoutNumbers(message), []string{withoutNumbers(c.blockOfPage(messageFile, messageStart))})
 	c.run(tour[2], 0, "vm:110 (erp) migrates from pve1 to pve2")
-	c.get(second, http.StatusOK, "vm:110 (erp) from pve1 to pve2")
+	testkit.Poll{Every: time.Second, Limit: 20 * time.Second}.Until(t, "the page of the next scrape to show the migration", func() bool {
+		return strings.Contains(c.get(second, http.StatusOK), "vm:110 (erp) from pve1 to pve2")
+	})
 	c.get(first+"metrics", http.StatusOK, strings.SplitAfter(c.blockOfPage(readmeFile, metricsStart), "\n")...)
 	c.run(tour[3], 0, "pve3 lost contact", "HA restarted ", "vm:103 (db1)")
 	c.run("bin/quorate-lab fault osd-down 0", 0)
