@@ -17,14 +17,18 @@ const (
 	checkInterval = time.Minute
 	// lastingFailures is the number of failed reads in a row from which a URL is reported.
 	lastingFailures = 2
+	// watchedAfterFailure is how long a URL that works again is still checked in each checkInterval. In turn with the others, most
+	// failures of one that comes and goes would be missed.
+	watchedAfterFailure = 15 * time.Minute
 )
 
 // A urlState is what the reads of one URL have shown.
 type urlState struct {
 	node     string // that last answered there
 	readAt   time.Time
-	failure  *Failure // of the last read
-	failures int      // in a row, without those that an offline node explains
+	failure  *Failure  // of the last read
+	failures int       // in a row, without those that an offline node explains
+	failedAt time.Time // the last of these
 	// outsideSince is since when the node has answered each read without quorum.
 	outsideSince time.Time
 	isShared     bool      // different nodes have answered there
@@ -58,6 +62,7 @@ func (c *Cluster) noteURL(v View) {
 		u.failures = 0
 	default:
 		u.failures++
+		u.failedAt = u.readAt
 	}
 
 	if v.Quorate && !v.isConfirmed() {
@@ -118,7 +123,8 @@ func (c *Cluster) dueURLs(inTurn bool) (due []int) {
 		u := e.url
 		_, online := c.members.Has(u.node)
 		isInDoubt := u.failure != nil && u.failures < lastingFailures && !c.isExplained(u)
-		isWatched := u.failure != nil || !online || !u.outsideSince.IsZero() || c.votes.device != nil
+		hasFailed := u.failure != nil || time.Since(u.failedAt) < watchedAfterFailure
+		isWatched := hasFailed || !online || !u.outsideSince.IsZero() || c.votes.device != nil
 
 		switch {
 		case e.checkedAt.IsZero(), isInDoubt, isWatched && time.Since(e.checkedAt) >= checkInterval:
