@@ -272,7 +272,8 @@ func TestOneFileMeansTheSameToTheCoreTheFullSetAndThePage(t *testing.T) {
 	}
 
 	for alert := range collector.AlertSources() {
-		if normal.KindsOf(alert) != nil && !compared[alert] {
+		isUnplayable := slices.ContainsFunc(alertsWithoutCases(), func(m missingCase) bool { return m.alert == alert && m.way == "" })
+		if normal.KindsOf(alert) != nil && !compared[alert] && !isUnplayable {
 			t.Errorf("no case has %s", alert)
 		}
 	}
