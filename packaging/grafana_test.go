@@ -88,6 +88,21 @@ func TestAnUpgradedGrafanaLosesOnlyTheDefaultPassword(t *testing.T) {
 	})
 }
 
+func TestTheEntryPointFindsGrafanaOnEachKindOfAddress(t *testing.T) {
+	forEachGrafana(t, func(t *testing.T, grafana composeService) {
+		adapt := strings.NewReplacer("$$", "$", "exec /run.sh", "wait")
+		script := `curl() { echo "$*"; }; grafana() { cat; }` + "\n" + adapt.Replace(strings.Join(grafana.Command, ""))
+
+		for address, host := range map[string]string{"0.0.0.0": "0.0.0.0", "::": "[::]", "fd00::7": "[fd00::7]", "[::1]": "[::1]"} {
+			cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+			cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GF_SERVER_HTTP_ADDR=" + address, "GF_SECURITY_ADMIN_PASSWORD=new"}
+			if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), " http://"+host+":3000/api/user\n") {
+				t.Errorf("with the address %s, the requests are %q (%v)", address, out, err)
+			}
+		}
+	})
+}
+
 // Grafana has no TLS, so its password must not cross a network by default.
 func TestGrafanaOfComposeListensOnlyOnLocalhost(t *testing.T) {
 	forEachGrafana(t, func(t *testing.T, grafana composeService) {

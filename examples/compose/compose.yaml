@@ -93,7 +93,10 @@ services:
         [ "$$GF_SECURITY_ADMIN_PASSWORD" != admin ] || { echo 'Set GRAFANA_PASSWORD in .env to another password than admin.' >&2; exit 1; }
         # Grafana reads its password only at its first start. If an older volume still has the password admin, replace that.
         (
-          api=http://$$GF_SERVER_HTTP_ADDR:3000/api
+          case $$GF_SERVER_HTTP_ADDR in
+            [!\[]*:* | :*) api=http://[$$GF_SERVER_HTTP_ADDR]:3000/api ;; # IPv6
+            *) api=http://$$GF_SERVER_HTTP_ADDR:3000/api ;;
+          esac
           until curl -fsm 5 --noproxy '*' -o /dev/null "$$api/health"; do sleep 1; done
           if curl -fsm 30 --noproxy '*' -o /dev/null -u admin:admin "$$api/user"; then
             printenv GF_SECURITY_ADMIN_PASSWORD | grafana cli admin reset-admin-password --password-from-stdin
