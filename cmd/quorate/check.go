@@ -43,7 +43,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		case *prometheus != "" && hasExporterFlags:
 			return exitSyntax, errors.New("--prometheus checks no exporter: leave out --all, --host, --file and the flags of quorate serve")
 		case *prometheus != "":
-			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager), *testAlert)
+			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager).WithLocalLogins(), *testAlert)
 		case *alertmanager != "":
 			return exitSyntax, errors.New("--alertmanager needs --prometheus")
 		case *testAlert:

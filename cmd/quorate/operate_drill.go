@@ -58,7 +58,7 @@ func newNodeDownDrill(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 		}
 
 		if *alertmanager != "" {
-			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithBundleNames()
+			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithLocalLogins().WithBundleNames()
 			d.Pager = &own
 		}
 		d.Probe = newProber(*probe)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/user"
 	"time"
@@ -47,7 +48,7 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 	defer cancel()
 
 	if *f.alertmanager != "" {
-		own := client.Proxied("", *f.alertmanager)
+		own := client.Proxied("", *f.alertmanager).WithLocalLogins()
 		all, err := own.Silences(ctx)
 		if err != nil {
 			return exitUnreachable, err
@@ -57,8 +58,12 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 
 	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
 		here := client.Here()
-		if all, err := here.Silences(ctx); err == nil { // after an error, the pagers of all nodes are tried below
+		all, err := here.Silences(ctx)
+		switch { // after another error, the pagers of all nodes are tried below
+		case err == nil:
 			return 0, do(ctx, here, all)
+		case errors.Is(err, fs.ErrPermission):
+			return exitUnreachable, err
 		}
 	}
 

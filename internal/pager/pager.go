@@ -23,6 +23,8 @@ const (
 	NotifyFile = Dir + "/notify"      // the addresses for messages; mode 0600, because they can contain passwords
 	// PasswordFile has the password of this node's Alertmanager and relay, so that only root can add alerts and silences. Mode 0600.
 	PasswordFile = Dir + "/password"
+	// ConnectPasswordFile has the password of an Alertmanager that `quorate connect` has installed. Root and Prometheus can read it.
+	ConnectPasswordFile = "/etc/prometheus/quorate-alertmanager.password"
 	// UndeliveredFile has a line for each receiver to which the relay cannot deliver messages.
 	UndeliveredFile = "/run/quorate-relay/undelivered"
 	UnitDir         = "/etc/systemd/system/"

@@ -11,7 +11,7 @@ import (
 
 func (p Pager) alertmanager(l limits) (program, error) {
 	alertmanager, err := p.program("Alertmanager", p.Alertmanager, l)
-	alertmanager.password = p.Password
+	alertmanager.password = p.alertmanagerPassword()
 	return alertmanager, err
 }
 

@@ -27,6 +27,9 @@ type Pager struct {
 	Timeout                         time.Duration  // the limit for one request; 0 means 5 seconds
 	Password                        PasswordSource // for Alertmanager and the relay; nil for none
 
+	// PasswordFiles has, by port, the file with the password of an Alertmanager on this machine. It replaces Password for that address.
+	PasswordFiles map[string]string
+
 	names   *cachedNames // set by WithBundleNames; if nil, queries keep their names
 	cluster *string      // set by WithClusterOf: the label "cluster" of all series that queries read
 }

@@ -42,9 +42,10 @@ func (c Config) Grafana(node string) ([]File, error) {
 	}
 
 	if setup.LogsIn {
+		variables, dropIn := c.Login.ForGrafana(grafanaEnvFile)
 		out = append(out,
-			File{grafanaEnvFile, "0600", []byte(grafanaVariable + "=" + c.Login.Password + "\n"), GrafanaUnit},
-			File{GrafanaDropIn, "0644", []byte(pager.FileHeader + "[Service]\nEnvironmentFile=-" + grafanaEnvFile + "\n"), GrafanaUnit},
+			File{grafanaEnvFile, "0600", []byte(variables), GrafanaUnit},
+			File{GrafanaDropIn, "0644", []byte(pager.FileHeader + dropIn), GrafanaUnit},
 		)
 	}
 
@@ -54,12 +55,17 @@ func (c Config) Grafana(node string) ([]File, error) {
 	return append(out, inDir(pages, "/dashboards/", "")...), err // no restart: Grafana watches the dashboards
 }
 
+// ForGrafana returns the content of envFile, which has the password for GrafanaSetup.LogsIn, and a drop-in with which Grafana reads it.
+func (l Login) ForGrafana(envFile string) (variables, dropIn string) {
+	return grafanaVariable + "=" + l.Password + "\n", "[Service]\nEnvironmentFile=-" + envFile + "\n"
+}
+
 // A GrafanaSetup adds Quorate's dashboards and data sources to a Grafana that may have others.
 type GrafanaSetup struct {
 	Prometheus, Alertmanager string // URLs
 	Dir                      string // has the directory "dashboards"
 	UIDPrefix                string // of the data sources
-	LogsIn                   bool   // Alertmanager requires the login of a pager
+	LogsIn                   bool   // Alertmanager requires a Login
 }
 
 // Provisioning returns the files of GrafanaProvisioning.

@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -135,7 +137,7 @@ systemctl show --property=Id,InvocationID quorate@pve prometheus prometheus-aler
 // getLocally returns the answer of a port and a path, such as "9090/metrics", on the loopback address of the machine.
 func (s *connectSite) getLocally(t *testing.T, portAndPath string) string {
 	t.Helper()
-	response, err := clientBeside(s.leader, nil).Get("http://127.0.0.1:" + portAndPath)
+	response, err := clientBeside(s.leader, nil).Get("http://" + secure.PagerUser + ":" + s.alertmanagerPassword(t) + "@127.0.0.1:" + portAndPath)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,6 +147,31 @@ func (s *connectSite) getLocally(t *testing.T, portAndPath string) string {
 		t.Fatalf("%s: %s, %v", portAndPath, response.Status, err)
 	}
 	return string(body)
+}
+
+// alertmanagerPassword returns "" for an Alertmanager of the user.
+func (s *connectSite) alertmanagerPassword(t *testing.T) string {
+	t.Helper()
+	return s.sh(t, "cat "+pager.ConnectPasswordFile+" 2>/dev/null || true")
+}
+
+// wantSilencesOnlyFromRoot runs the command of the guide as root, and as another user.
+func (s *connectSite) wantSilencesOnlyFromRoot(t *testing.T) {
+	t.Helper()
+	const add = "quorate silence add --guest 105 --label cluster=pve --for 30d --alertmanager http://localhost:9093"
+	s.mustType(t, add)
+	if out := s.sh(t, "setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/local/bin/"+add+" 2>&1 || true"); !strings.Contains(out, "run this as root") {
+		t.Errorf("another user gets: %s", out)
+	}
+
+	response, err := clientBeside(s.leader, nil).Post("http://127.0.0.1:9093/api/v2/silences", "application/json", strings.NewReader("{}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusUnauthorized {
+		t.Errorf("without a login, Alertmanager answers %s", response.Status)
+	}
 }
 
 // tokens returns the IDs of the tokens that connect has created in the cluster.
@@ -177,12 +204,16 @@ func (s *connectSite) wantNoSecretsInTheOpen(t *testing.T, output string) {
 	t.Helper()
 	open := output + s.sh(t, `journalctl; ps -eww -o args
 setpriv --reuid=nobody --regid=nogroup --clear-groups grep -rIhs '' `+configuredDirs+" /var/log || true")
-	for name, secret := range map[string]string{
+	secrets := map[string]string{
 		"the token":           firstGroup(t, s.sh(t, "cat /etc/quorate/pve/token"), `=(\S+)`),
 		"the page's password": strings.TrimSpace(s.sh(t, "cat /etc/quorate/pve/password")),
 		"the topic":           ntfyTopic,
 		"root's password":     rootPassword,
-	} {
+	}
+	if password := s.alertmanagerPassword(t); password != "" {
+		secrets["Alertmanager's password"] = password
+	}
+	for name, secret := range secrets {
 		if strings.Contains(open, secret) {
 			t.Errorf("%s is in the output, a log, an argument list, or a file that all can read", name)
 		}
@@ -205,6 +236,7 @@ func TestLabConnectOnANewDebian(t *testing.T) {
 			s.wantNoSecretsInTheOpen(t, output)
 			s.mustType(t, "quorate check")
 			s.mustType(t, "quorate check --prometheus http://localhost:9090")
+			s.wantSilencesOnlyFromRoot(t)
 			s.wantNoChange(t, readmeCommands(t)[1])
 			s.wantNoChange(t, "quorate connect")
 			s.loseANode(t, output, nodeDownTitle)

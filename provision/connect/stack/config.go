@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -190,6 +191,9 @@ func (s *Stack) planLoad(ctx context.Context, svc service, text []byte, isChange
 		what = "stop and disable "
 		commands = [][]string{{"systemctl", "disable", svc.unit}, {"systemctl", "stop", svc.unit}}
 		notes = append(notes, machine.Note(svc.unit, "the package stays; `apt purge "+svc.unit+"` removes it with its data"))
+		if svc.hasOurLogin() {
+			notes = append(notes, machine.Note(webConfigFile, "after purging both packages, delete "+webConfigFile+" and "+pager.ConnectPasswordFile))
+		}
 	case svc.owner == ours && !s.settings.Remove && (needsRestart || !state.Active || !state.Enabled):
 		// apt starts a new service, and leaves it marked for a restart. The run then shows the same words as its plan.
 		what = "enable and start "
@@ -204,6 +208,9 @@ func (s *Stack) planLoad(ctx context.Context, svc service, text []byte, isChange
 	default:
 		what = "reload "
 		commands = reloadCommands(svc)
+	}
+	if svc.unit == grafanaUnit { // for its drop-in
+		commands = slices.Insert(commands, 0, []string{"systemctl", "daemon-reload"})
 	}
 	return append([]engine.Change{s.loadChange(svc, what, commands)}, notes...), nil
 }

@@ -32,6 +32,7 @@ const (
 
 	prometheusYML   = "/etc/prometheus/prometheus.yml"
 	alertmanagerYML = "/etc/prometheus/alertmanager.yml"
+	webConfig       = "/etc/prometheus/quorate-alertmanager-web.yml"
 	coreYAML        = "/etc/prometheus/core.yaml"
 )
 

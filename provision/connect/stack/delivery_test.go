@@ -123,9 +123,13 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	got.await(t, "/topic urgent", "Test alert of Quorate", link)
 	got.await(t, "mail CRITICAL", "Test alert of Quorate", link)
 
-	tests := must(client.Direct("", "http://"+d.address(alertmanager)).Alerts(t.Context(), `alertname="PagerTest"`))
+	tests := must(d.asRoot().Alerts(t.Context(), `alertname="PagerTest"`))
 	if len(tests) != 1 || !tests[0].IsSuppressed() {
 		t.Errorf("the end of the test alert will be a second message: %v", tests)
+	}
+	all := client.NewSilence{Selector: client.Selector{Labels: map[string]string{"cluster": "pve"}}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "guest", Comment: "quiet"}
+	if _, err := client.Direct("", "http://"+d.address(alertmanager)).AddSilence(t.Context(), all); !client.NeedsLogin(err) {
+		t.Fatalf("a user without the password adds a silence: %v", err)
 	}
 	d.wantSilenced(false, map[string]string{"alertname": "PagerTest", "cluster": "pve", "test": "1"})
 
@@ -133,14 +137,14 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	got.await(t, "/beat")
 	got.await(t, "/topic urgent", "No node that answers has quorum", link)
 
-	// Alertmanager masks the same URLs in its log and in its API, which each user of the machine can read.
-	if status := must(client.Direct("", "http://"+d.address(alertmanager)).Status(t.Context())); strings.Contains(status.Config.Original, "/beat") {
+	// Alertmanager masks the same URLs in its log and in its API, which each user of the machine can read if it has no login.
+	if status := must(d.asRoot().Status(t.Context())); strings.Contains(status.Config.Original, "/beat") {
 		t.Error("Alertmanager shows the URL of the heartbeat")
 	}
 
 	run.Heartbeat = "none"
 	d.connect(run)
-	alerts := must(client.Direct("", "http://"+d.address(alertmanager)).Alerts(t.Context(), `alertname="Heartbeat"`))
+	alerts := must(d.asRoot().Alerts(t.Context(), `alertname="Heartbeat"`))
 	if len(alerts) != 1 || !alerts[0].IsSuppressed() {
 		t.Errorf("the last heartbeat has no route of ours any more, and is not silenced: %v", alerts)
 	}

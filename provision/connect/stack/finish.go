@@ -46,7 +46,7 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 		return err
 	}
 
-	p := client.Direct(s.prometheus.url, "")
+	p := s.client(s.prometheus.url, "")
 	show := oncePerSubject(out)
 	if err := s.awaitScrape(ctx, p, show); err != nil {
 		return fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)

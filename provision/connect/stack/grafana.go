@@ -21,6 +21,10 @@ import (
 const (
 	grafanaStep = "grafana"
 	grafanaUnit = "grafana-server"
+
+	// These give Grafana the password of our Alertmanager.
+	grafanaEnvFile = "/etc/grafana/quorate-connect.env"
+	grafanaDropIn  = "/etc/systemd/system/" + grafanaUnit + ".service.d/quorate-connect.conf"
 )
 
 func (s *Stack) grafanaStep() engine.Step {
@@ -81,7 +85,20 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 		Alertmanager: cmp.Or(s.alertmanager.url, unmanaged(s.alertmanager.program).url),
 		Dir:          s.m.Path(shareDir),
 		UIDPrefix:    "quorate-connect-",
+		LogsIn:       s.alertmanager.hasOurLogin(),
 	}
+	if setup.LogsIn {
+		login, err := s.readLogin()
+		if err != nil {
+			return nil, nil, err
+		}
+		variables, dropIn := login.ForGrafana(grafanaEnvFile)
+		files = []machine.File{
+			{Path: grafanaEnvFile, Data: []byte(variables), Mode: 0o600, Marks: []string{grafanaUnit}},
+			{Path: grafanaDropIn, Data: []byte(dropIn), Mode: 0o644, Marks: []string{grafanaUnit}},
+		}
+	}
+
 	setup.Preselect(dashboards)
 	for _, name := range slices.Sorted(maps.Keys(dashboards)) {
 		files = append(files, machine.File{Path: path.Join(shareDir, "dashboards", name), Data: dashboards[name], Mode: 0o644})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/connect/stack"
@@ -29,7 +30,7 @@ func TestNewServicesListenOnlyOnThisMachineFromTheirFirstStart(t *testing.T) {
 	wantText(t, plan, "install Debian's prometheus and prometheus-alertmanager")
 	for unit, want := range map[string]string{
 		prometheus:   "--web.listen-address=" + d.address(prometheus) + " --rules.alert.for-grace-period=0s",
-		alertmanager: "--web.listen-address=" + d.address(alertmanager) + " --cluster.listen-address=",
+		alertmanager: "--web.listen-address=" + d.address(alertmanager) + " --cluster.listen-address= --web.config.file=" + d.Path(webConfig),
 	} {
 		if starts := slices.Compact(d.startedAs[unit]); !slices.Equal(starts, []string{want}) {
 			t.Errorf("%s was started with %q, want only %q", unit, starts, want)
@@ -38,7 +39,7 @@ func TestNewServicesListenOnlyOnThisMachineFromTheirFirstStart(t *testing.T) {
 	d.wantValid()
 	d.wantReceivers("quorate-critical", nodeDown...)
 	d.wantReceivers("quorate-warning", quorumRisk...)
-	for _, secret := range []string{alertmanagerYML, "/etc/prometheus/quorate@pve.password"} {
+	for _, secret := range []string{alertmanagerYML, "/etc/prometheus/quorate@pve.password", pager.ConnectPasswordFile} {
 		wantText(t, d.files()[secret], "-rw-r-----\n")
 	}
 }
@@ -129,6 +130,9 @@ func TestAfterAKillAtEachChangeTheNextRunCompletes(t *testing.T) {
 				_, _, connectErr := d.apply(run, limit)
 				d.connect(run)
 				wantText(t, d.loaded[prometheus], "quorate@pve.password")
+				if name == "new" {
+					d.wantMatchingLogin()
+				}
 				wantText(t, d.files()[alertmanagerYML], "-rw-r-----\n", "ntfy.example/topic")
 
 				_, _, removeErr := d.apply(d.removal("pve", 9921), limit)
@@ -146,14 +150,15 @@ func TestAfterAKillAtEachChangeTheNextRunCompletes(t *testing.T) {
 }
 
 func TestARunThatWasKilledCanBeRemoved(t *testing.T) {
-	for _, limit := range []int{1, 3, 5, 6, 9} {
+	for _, limit := range []int{1, 2, 4, 6, 7, 8, 11} {
 		d := newDebian(t)
 		if _, _, err := d.apply(d.cluster("pve", 9921, topic), limit); !errors.Is(err, errKilled) {
 			t.Fatal(err)
 		}
 		d.remove("pve", 9921)
 		for path := range d.files() {
-			if strings.Contains(path, "quorate") {
+			isOfAPackage := path == webConfig || path == pager.ConnectPasswordFile // the first configurations name them
+			if strings.Contains(path, "quorate") && !isOfAPackage {
 				t.Errorf("after %d changes, the removal left %s", limit, path)
 			}
 		}

@@ -23,13 +23,20 @@ const (
 	oldestDebian = 12 // has Prometheus 2.42, which the core needs
 )
 
-// localArgs returns the arguments of a program that we install.
-func (p program) localArgs() []string {
+// firstArgs returns the arguments of a program that we install. Beside a Prometheus of the user, Alertmanager has no login, because that
+// Prometheus would not send it.
+func (s *Stack) firstArgs(p program) ([]string, error) {
 	listen := "--web.listen-address=127.0.0.1:" + strconv.Itoa(p.port)
-	if p.tool == "amtool" {
-		return []string{listen, "--cluster.listen-address="} // turns off the port for other Alertmanagers
+	if p.tool != "amtool" {
+		return []string{listen, graceFlag}, nil
 	}
-	return []string{listen, graceFlag}
+
+	args := []string{listen, "--cluster.listen-address="} // turns off the port for other Alertmanagers
+	logsIn, err := s.prometheusLogsIn()
+	if logsIn {
+		args = append(args, "--web.config.file="+s.m.Path(webConfigFile))
+	}
+	return args, err
 }
 
 // argsLine matches an assignment of ARGS in a file of /etc/default. The last one counts.
@@ -79,6 +86,9 @@ receivers:
 	if s.alertmanager.address != "" {
 		text += fmt.Sprintf("alerting:\n  alertmanagers:\n    - static_configs: [{targets: [%q]}]\n", s.alertmanager.address)
 	}
+	if s.alertmanager.hasOurLogin() {
+		text += "      " + s.loginSetting() + "\n"
+	}
 	return []byte(text)
 }
 
@@ -91,6 +101,11 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	hash, password, err := s.planLogin()
+	if err != nil {
+		return nil, err
+	}
+	changes = append(changes, hash...)
 
 	var missing []string
 	for _, svc := range []service{s.prometheus, s.alertmanager} {
@@ -106,14 +121,13 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 			missing = append(missing, svc.debianName())
 		}
 	}
-	if missing == nil {
-		return changes, nil
+	if missing != nil {
+		text := "install Debian's " + strings.Join(missing, " and ")
+		install := machine.Change("packages", text, func(ctx context.Context) error { return s.install(ctx, missing) })
+		install.Action = engine.Create
+		changes = append(changes, install)
 	}
-
-	text := "install Debian's " + strings.Join(missing, " and ")
-	install := machine.Change("packages", text, func(ctx context.Context) error { return s.install(ctx, missing) })
-	install.Action = engine.Create
-	return append(changes, install), nil
+	return append(changes, password...), nil
 }
 
 func (s *Stack) planFirstFiles(svc service) ([]engine.Change, error) {
@@ -128,7 +142,7 @@ func (s *Stack) planFirstFiles(svc service) ([]engine.Change, error) {
 		}
 		files = append(files, machine.File{
 			Path: svc.argsFile(),
-			Data: fmt.Appendf(args, "%s It listens only on this machine, because it has no login.\nARGS=%q\n", installedMarker, strings.Join(svc.localArgs(), " ")),
+			Data: fmt.Appendf(args, "%s It listens only on this machine, because it has no TLS.\nARGS=%q\n", installedMarker, strings.Join(svc.args, " ")),
 			Mode: 0o644,
 			Text: fmt.Sprintf("write %s, so that %s listens only on %s", svc.argsFile(), svc.title, svc.address),
 		})

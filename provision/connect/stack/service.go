@@ -52,7 +52,7 @@ type service struct {
 	config  string
 	group   string // of its process
 	address string // HOST:PORT from this machine
-	url     string // "" if it needs TLS or a login
+	url     string // "" if it needs TLS or a login of the user
 }
 
 // findServices sets s.prometheus and s.alertmanager.
@@ -89,7 +89,7 @@ func (s *Stack) findServices(ctx context.Context) (err error) {
 	if s.alertmanager, err = s.find(ctx, s.alertmanager.program, s.stored.AlertmanagerConfig); err != nil {
 		return err
 	}
-	return checkNotMoved(s.alertmanager, s.stored.AlertmanagerConfig)
+	return cmp.Or(checkNotMoved(s.alertmanager, s.stored.AlertmanagerConfig), s.checkLogin())
 }
 
 // checkNotMoved refuses a service that is elsewhere while an earlier run's entries are in a file here. Nothing would remove them.
@@ -166,7 +166,8 @@ func (s *Stack) find(ctx context.Context, p program, knownConfig string) (servic
 	}
 
 	debian.owner = ours
-	return debian.withArgs(p.localArgs()), s.checkIsDebian(p)
+	args, err := s.firstArgs(p)
+	return debian.withArgs(args), cmp.Or(err, s.checkIsDebian(p))
 }
 
 // unmanaged returns a service that listens on the usual port, and whose configuration is unknown.
@@ -245,7 +246,7 @@ func (svc service) withArgs(args []string) service {
 	if external, err := url.Parse(svc.flag("web.external-url")); err == nil && prefix == "" {
 		prefix = external.Path
 	}
-	if svc.flag("web.config.file") == "" {
+	if svc.flag("web.config.file") == "" || svc.hasOurLogin() {
 		svc.url = "http://" + svc.address + strings.TrimSuffix(path.Join("/", prefix), "/")
 	}
 	return svc

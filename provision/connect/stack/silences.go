@@ -22,7 +22,7 @@ const afterlife = 11 * time.Minute
 // silence adds a silence for the afterlife of some alerts. An error must not stop a run, because it costs only a needless message.
 func (s *Stack) silence(ctx context.Context, alerts client.Selector, comment string) {
 	now := s.m.Clock.Now()
-	_, err := client.Direct("", s.alertmanager.url).AddSilence(ctx, client.NewSilence{
+	_, err := s.client("", s.alertmanager.url).AddSilence(ctx, client.NewSilence{
 		Selector: alerts,
 		Begins:   now,
 		Ends:     now.Add(afterlife),
@@ -67,7 +67,7 @@ func (s *Stack) endSilences(ctx context.Context) {
 	if s.alertmanager.url == "" {
 		return
 	}
-	p := client.Direct("", s.alertmanager.url)
+	p := s.client("", s.alertmanager.url)
 	all, err := p.Silences(ctx)
 	if err != nil {
 		s.m.Log.Debug("the silence of an earlier removal can last some more minutes", "err", err)
@@ -92,7 +92,7 @@ func (s *Stack) silenceSentTests(ctx context.Context) {
 	if s.alertmanager.url == "" {
 		return
 	}
-	tests, err := client.Direct("", s.alertmanager.url).Alerts(ctx, "alertname="+pager.TestAlert)
+	tests, err := s.client("", s.alertmanager.url).Alerts(ctx, "alertname="+pager.TestAlert)
 	if err != nil {
 		s.m.Log.Debug("the end of the test alert will cause a message", "err", err)
 	}

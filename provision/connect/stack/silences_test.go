@@ -17,7 +17,7 @@ import (
 // wantSilenced waits until Alertmanager has an alert with the labels, and checks whether it is silenced.
 func (d *debian) wantSilenced(want bool, labels map[string]string) {
 	d.t.Helper()
-	p := client.Direct("", "http://"+d.address(alertmanager))
+	p := d.asRoot()
 	testkit.Poll{Every: 200 * time.Millisecond, Limit: 20 * time.Second}.Eventually(d.t, func() error {
 		if err := p.SendAlert(d.t.Context(), client.NewAlert{Labels: labels}); err != nil {
 			return err

@@ -1,0 +1,90 @@
+package stack_test
+
+import (
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/connect/stack"
+)
+
+// asRoot returns a client that can read the password of Alertmanager.
+func (d *debian) asRoot() client.Pager {
+	p := client.Direct("", "http://"+d.address(alertmanager))
+	p.PasswordFiles = map[string]string{strconv.Itoa(d.ports[alertmanager]): d.Path(pager.ConnectPasswordFile)}
+	return p
+}
+
+// wantMatchingLogin checks that Alertmanager requires the password that Prometheus sends.
+func (d *debian) wantMatchingLogin() {
+	d.t.Helper()
+	wantText(d.t, d.read("/etc/default/"+alertmanager), "--web.config.file="+d.Path(webConfig))
+	wantText(d.t, d.read(prometheusYML), "password_file: "+d.Path(pager.ConnectPasswordFile))
+
+	_, hash, _ := strings.Cut(d.read(webConfig), "quorate-pager: ")
+	if err := bcrypt.CompareHashAndPassword([]byte(strings.TrimSpace(hash)), []byte(d.read(pager.ConnectPasswordFile))); err != nil {
+		d.t.Error(err)
+	}
+}
+
+func TestALostPasswordOfAlertmanagerIsReplaced(t *testing.T) {
+	d := newDebian(t)
+	run := d.cluster("pve", 9921, topic)
+	plan := d.connect(run)
+	d.wantMatchingLogin()
+	wantNoText(t, plan, d.read(pager.ConnectPasswordFile))
+
+	for _, file := range []string{pager.ConnectPasswordFile, webConfig} {
+		if err := os.Remove(d.Path(file)); err != nil {
+			t.Fatal(err)
+		}
+		d.connect(run)
+		d.wantMatchingLogin()
+	}
+}
+
+func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
+	d := newDebian(t).withTools()
+	run := d.cluster("pve", 9921, topic)
+	d.connect(run)
+	d.write(prometheusYML, "global: {scrape_interval: 15s}\n# password_file: "+pager.ConnectPasswordFile+"\n")
+	d.wantRefusal(run, "no alert would be sent")
+
+	_, err := stack.Open(t.Context(), d.Machine, run)
+	d.write(prometheusYML, "alerting:\n  alertmanagers:\n    - "+strings.Split(err.Error(), "`")[1]+"\n")
+	d.connect(run)
+	d.wantMatchingLogin()
+	d.wantValid()
+}
+
+func TestANewAlertmanagerAcceptsTheAlertsOfAnOwnPrometheus(t *testing.T) {
+	d := newDebian(t)
+	d.installTheirs(prometheus, theirPrometheus)
+	d.connect(d.cluster("pve", 9921, topic))
+	wantNoText(t, d.read("/etc/default/"+alertmanager), "--web.config.file")
+}
+
+func TestGrafanaGetsThePasswordOfAlertmanagerFromAFileOfRoot(t *testing.T) {
+	const envFile = "/etc/grafana/quorate-connect.env"
+	d := newDebian(t)
+	d.write("/etc/grafana/grafana.ini", "")
+	d.SetUnit("grafana-server", machine.UnitState{Exists: true, Active: true})
+	d.connect(d.cluster("pve", 9921, topic))
+
+	password := d.read(pager.ConnectPasswordFile)
+	wantText(t, d.files()[envFile], "-rw-------\nQUORATE_PAGER_PASSWORD="+password+"\n")
+	wantText(t, d.read("/etc/systemd/system/grafana-server.service.d/quorate-connect.conf"), "EnvironmentFile=-"+envFile)
+	wantText(t, d.read("/etc/grafana/provisioning/datasources/quorate-connect.yaml"), "basicAuthPassword: $QUORATE_PAGER_PASSWORD")
+	wantText(t, strings.Join(d.Commands(), "\n"), "systemctl daemon-reload\nsystemctl restart grafana-server")
+
+	d.remove("pve", 9921)
+	if d.Exists(envFile) {
+		t.Error("the removal left Grafana's copy of the password")
+	}
+}
