@@ -10,8 +10,12 @@ import (
 )
 
 func (p Pager) alertmanager(l limits) (program, error) {
-	alertmanager, err := p.program("Alertmanager", p.Alertmanager, l)
-	alertmanager.password = p.alertmanagerPassword()
+	file, address := p.localLogin()
+	alertmanager, err := p.program("Alertmanager", address, l)
+	alertmanager.password = p.Password
+	if file != "" {
+		alertmanager.password = func(context.Context) (string, error) { return ReadPassword(file) }
+	}
 	return alertmanager, err
 }
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -27,7 +28,7 @@ type Pager struct {
 	Timeout                         time.Duration  // the limit for one request; 0 means 5 seconds
 	Password                        PasswordSource // for Alertmanager and the relay; nil for none
 
-	// PasswordFiles has, by port, the file with the password of an Alertmanager on this machine. It replaces Password for that address.
+	// PasswordFiles has, by IP:PORT, the file with the password of an Alertmanager on this machine. It replaces Password for that address.
 	PasswordFiles map[string]string
 
 	names   *cachedNames // set by WithBundleNames; if nil, queries keep their names
@@ -124,14 +125,19 @@ func (p program) Do(ctx context.Context, request *http.Request) (*http.Response,
 	}
 
 	request = request.Clone(ctx)
-	if err := p.password.logIn(request); err != nil {
-		return nil, nil, err
+	// A user who may not read the password can still use a server that needs none.
+	loginErr := p.password.logIn(request)
+	if loginErr != nil && !errors.Is(loginErr, fs.ErrPermission) {
+		return nil, nil, loginErr
 	}
 	answer, err := p.http.Do(request)
 	if err != nil {
 		return nil, nil, withoutURL(err)
 	}
 	defer func() { _ = answer.Body.Close() }()
+	if loginErr != nil && answer.StatusCode == http.StatusUnauthorized {
+		return nil, nil, loginErr
+	}
 
 	body := answer.Body
 	if p.limits.bytes > 0 {

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"strconv"
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
@@ -32,20 +31,26 @@ func ReadPassword(path string) (string, error) {
 
 // WithLocalLogins returns a client that logs in to an Alertmanager that Quorate has installed on this machine, if it has its address.
 func (p Pager) WithLocalLogins() Pager {
-	p.PasswordFiles = map[string]string{strconv.Itoa(pager.AlertmanagerPort): pager.PasswordFile, "9093": pager.ConnectPasswordFile}
+	p.PasswordFiles = map[string]string{pager.Local(pager.AlertmanagerPort): pager.PasswordFile, pager.Local(9093): pager.ConnectPasswordFile}
 	return p
 }
 
-// alertmanagerPassword sends no password of this machine to another one, and leaves an address with its own login as it is.
-func (p Pager) alertmanagerPassword() PasswordSource {
+// localLogin returns the file with the password of p.Alertmanager, or "", and the address to use. That has 127.0.0.1 for localhost,
+// because another user could listen on the same port of ::1, and would get the password.
+func (p Pager) localLogin() (file, address string) {
 	u, err := url.Parse(withScheme(p.Alertmanager))
-	if err != nil || u.User != nil || p.PasswordFiles[u.Port()] == "" {
-		return p.Password
+	if err != nil || u.User != nil {
+		return "", p.Alertmanager
 	}
-	if host := u.Hostname(); host != "localhost" && !net.ParseIP(host).IsLoopback() {
-		return p.Password
+	if u.Hostname() == "localhost" {
+		u.Host = net.JoinHostPort("127.0.0.1", u.Port())
 	}
-	return func(context.Context) (string, error) { return ReadPassword(p.PasswordFiles[u.Port()]) }
+
+	file = p.PasswordFiles[u.Host]
+	if _, err := os.Stat(file); err != nil {
+		return "", p.Alertmanager
+	}
+	return file, u.String()
 }
 
 // logIn adds the login to a request. s can be nil.

@@ -70,9 +70,15 @@ func (p Pager) LastReload(ctx context.Context) (at time.Time, succeeded bool, er
 	return data.LastConfigTime, data.ReloadConfigSuccess, err
 }
 
+// Config returns the configuration that Prometheus has loaded, as YAML without secrets.
+func (p Pager) Config(ctx context.Context) ([]byte, error) {
+	data, err := prometheusData[v1.ConfigResult](ctx, p, request{path: "/api/v1/status/config"})
+	return []byte(data.YAML), err
+}
+
 // ExternalLabels returns the labels that Prometheus adds to each alert that does not have them.
 func (p Pager) ExternalLabels(ctx context.Context) (map[string]string, error) {
-	data, err := prometheusData[v1.ConfigResult](ctx, p, request{path: "/api/v1/status/config"})
+	text, err := p.Config(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +87,7 @@ func (p Pager) ExternalLabels(ctx context.Context) (map[string]string, error) {
 			Labels map[string]string `yaml:"external_labels"`
 		}
 	}
-	if yaml.Unmarshal([]byte(data.YAML), &config) != nil {
+	if yaml.Unmarshal(text, &config) != nil {
 		return nil, errors.New("the answer has no valid configuration")
 	}
 	return config.Global.Labels, nil

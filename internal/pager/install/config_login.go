@@ -29,7 +29,7 @@ func KeepOrCreateLogin(password, webConfig string) (Login, error) {
 	if !regexp.MustCompile(`^[a-z0-9]{26,72}$`).MatchString(password) {
 		password = secure.NewPassword()
 	}
-	installed := strings.TrimSpace(strings.TrimPrefix(webConfig, webConfigStart))
+	installed, _, _ := strings.Cut(strings.TrimPrefix(webConfig, webConfigStart), "\n") // bcrypt would accept any text after a hash
 	if bcrypt.CompareHashAndPassword([]byte(installed), []byte(password)) == nil {
 		return Login{Password: password, Hash: installed}, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/atomicfile"
@@ -95,6 +96,13 @@ func (m *Machine) GroupID(name string) (int, error) {
 		}
 	}
 	return 0, fmt.Errorf("the group %s is not in /etc/group", name)
+}
+
+// HasAccessOf reports whether a file exists with the wanted mode and group.
+func (m *Machine) HasAccessOf(f File) bool {
+	info, statErr := os.Stat(m.Path(f.Path))
+	gid, groupErr := m.GroupID(f.Group)
+	return statErr == nil && groupErr == nil && info.Mode().Perm() == f.Mode && (gid < 0 || gid == int(info.Sys().(*syscall.Stat_t).Gid))
 }
 
 // Remove removes a file, which need not exist.

@@ -186,7 +186,7 @@ func (s *Stack) planLoad(ctx context.Context, svc service, text []byte, isChange
 	var what string
 	var commands [][]string
 	var notes []engine.Change
-	switch isUnused := svc.owner == ours && s.isLast() && bytes.Equal(text, s.firstConfig(svc)); {
+	switch isUnused := svc.owner == ours && s.isLast() && s.isFirstConfig(svc, text); {
 	case isUnused && (state.Active || state.Enabled):
 		what = "stop and disable "
 		commands = [][]string{{"systemctl", "disable", svc.unit}, {"systemctl", "stop", svc.unit}}

@@ -1,11 +1,18 @@
 package stack
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"net"
 	"path"
+	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
@@ -26,24 +33,33 @@ func (svc service) hasOurLogin() bool {
 	return strings.HasSuffix(svc.flag("web.config.file"), webConfigFile)
 }
 
-// prometheusLogsIn reports whether Prometheus sends that password, or will with its first configuration.
+// prometheusLogsIn reports whether Prometheus sends that password to Alertmanager, or will with its first configuration.
 func (s *Stack) prometheusLogsIn() (bool, error) {
 	text, err := s.m.Read(s.prometheus.config)
-	return text == nil && s.prometheus.owner == ours || namesPassword(text), err
+	return text == nil && s.prometheus.owner == ours || s.hasLoginSetting(text), err
 }
 
-func namesPassword(config []byte) bool {
-	for line := range strings.Lines(string(config)) {
-		if setting, _, _ := strings.Cut(line, "#"); strings.Contains(setting, path.Base(pager.ConnectPasswordFile)) {
-			return true
-		}
+// hasLoginSetting reports whether a prometheus.yml has our login for an Alertmanager on this machine.
+func (s *Stack) hasLoginSetting(config []byte) bool {
+	isHere := func(target string) bool {
+		host, _, _ := net.SplitHostPort(target)
+		return slices.Contains(s.hosts, host)
 	}
-	return false
+	return slices.ContainsFunc(bundle.AlertmanagerEntries(config, isHere), func(entry *yaml.Node) bool {
+		return yamledit.Text(entry, "basic_auth", "username") == secure.PagerUser &&
+			path.Base(yamledit.Text(entry, "basic_auth", "password_file")) == path.Base(pager.ConnectPasswordFile)
+	})
 }
 
 // loginSetting returns the line for an entry of `alertmanagers` in prometheus.yml.
 func (s *Stack) loginSetting() string {
 	return fmt.Sprintf("basic_auth: {username: %s, password_file: %s}", secure.PagerUser, s.m.Path(pager.ConnectPasswordFile))
+}
+
+// isFirstConfig reports whether a text is the configuration with which a service of ours has started, with or without the login.
+func (s *Stack) isFirstConfig(svc service, text []byte) bool {
+	line := []byte("      " + s.loginSetting() + "\n")
+	return bytes.Equal(bytes.Replace(text, line, nil, 1), bytes.Replace(s.firstConfig(svc), line, nil, 1))
 }
 
 // checkLogin refuses a Prometheus whose alerts our Alertmanager would reject.
@@ -67,7 +83,7 @@ func (s *Stack) planLogin() (hash, password []engine.Change, err error) {
 	}
 	// A Prometheus that lacks the file of its password sends nothing, even to an Alertmanager that needs none.
 	config, err := s.m.Read(s.prometheus.config)
-	if err != nil || !s.alertmanager.hasOurLogin() && !namesPassword(config) {
+	if err != nil || !s.alertmanager.hasOurLogin() && !s.hasLoginSetting(config) {
 		return nil, nil, err
 	}
 	login, err := s.readLogin()
@@ -84,7 +100,12 @@ func (s *Stack) planLogin() (hash, password []engine.Change, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	password, err = s.m.PlanFiles(machine.File{Path: pager.ConnectPasswordFile, Data: []byte(login.Password), Mode: 0o640, Group: s.prometheus.group})
+	file := machine.File{Path: pager.ConnectPasswordFile, Data: []byte(login.Password), Mode: 0o640, Group: s.prometheus.group}
+	password, err = s.m.PlanFiles(file)
+	if password == nil && !s.m.HasAccessOf(file) {
+		what := "let only root and the group " + file.Group + " read " + file.Path
+		password = []engine.Change{machine.Change(file.Path, what, func(context.Context) error { return s.m.Write(file) })}
+	}
 	return hash, password, err
 }
 
@@ -105,8 +126,8 @@ func (s *Stack) readLogin() (install.Login, error) {
 func (s *Stack) client(prometheus, alertmanager string) client.Pager {
 	p := client.Direct(prometheus, alertmanager)
 	if s.alertmanager.hasOurLogin() {
-		_, port, _ := net.SplitHostPort(s.alertmanager.address) // withArgs has joined them
-		p.PasswordFiles = map[string]string{port: s.m.Path(pager.ConnectPasswordFile)}
+		address := strings.Replace(s.alertmanager.address, "localhost:", "127.0.0.1:", 1)
+		p.PasswordFiles = map[string]string{address: s.m.Path(pager.ConnectPasswordFile)}
 	}
 	return p
 }

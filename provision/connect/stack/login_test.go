@@ -1,15 +1,19 @@
 package stack_test
 
 import (
+	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/connect/stack"
 )
@@ -17,7 +21,7 @@ import (
 // asRoot returns a client that can read the password of Alertmanager.
 func (d *debian) asRoot() client.Pager {
 	p := client.Direct("", "http://"+d.address(alertmanager))
-	p.PasswordFiles = map[string]string{strconv.Itoa(d.ports[alertmanager]): d.Path(pager.ConnectPasswordFile)}
+	p.PasswordFiles = map[string]string{d.address(alertmanager): d.Path(pager.ConnectPasswordFile)}
 	return p
 }
 
@@ -49,11 +53,58 @@ func TestALostPasswordOfAlertmanagerIsReplaced(t *testing.T) {
 	}
 }
 
+func TestARunRepairsTheFilesOfTheLogin(t *testing.T) {
+	d := newDebian(t)
+	run := d.cluster("pve", 9921, topic)
+	d.connect(run)
+	before := d.files()
+
+	d.write(webConfig, d.read(webConfig)+" alice: x\n")
+	if err := os.Chmod(d.Path(pager.ConnectPasswordFile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d.connect(run)
+	d.wantFiles(before)
+}
+
+func TestARemovalStopsPrometheusAlsoIfTheLoginWasTurnedOff(t *testing.T) {
+	d := newDebian(t)
+	d.connect(d.cluster("pve", 9921, topic))
+	d.edit("/etc/default/"+alertmanager, " --web.config.file="+d.Path(webConfig), "")
+	if err := d.onUnit("restart", alertmanager); err != nil {
+		t.Fatal(err)
+	}
+	wantText(t, d.remove("pve", 9921), "stop and disable prometheus\n")
+}
+
+func TestTheCheckFailsIfAlertmanagerRejectsPrometheus(t *testing.T) {
+	testkit.Slow(t)
+	d := newDebian(t)
+	d.hasDaemons = true
+	d.connect(d.cluster("pve", 9921, "ntfy://"+testkit.Address(t)+"/topic?scheme=http"))
+	d.edit(prometheusYML, "      basic_auth: {username: quorate-pager", "      # basic_auth: {username: quorate-pager")
+	if err := d.onUnit("restart", prometheus); err != nil {
+		t.Fatal(err)
+	}
+
+	p := d.asRoot()
+	p.Prometheus, p.Alertmanager = d.address(prometheus), ""
+	testkit.Poll{Every: time.Second, Limit: time.Minute}.Eventually(t, func() error {
+		report, err := promcheck.Run(t.Context(), p, false, func(string) {})
+		for _, item := range report.Items {
+			if item.State == check.Failed && strings.Contains(item.Found, "Prometheus has none for it") {
+				return nil
+			}
+		}
+		return fmt.Errorf("the check finds %v (%v)", report.Items, err)
+	})
+}
+
 func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
 	d := newDebian(t).withTools()
 	run := d.cluster("pve", 9921, topic)
 	d.connect(run)
-	d.write(prometheusYML, "global: {scrape_interval: 15s}\n# password_file: "+pager.ConnectPasswordFile+"\n")
+	d.write(prometheusYML, "scrape_configs: [{job_name: am, basic_auth: {username: quorate-pager, password_file: "+pager.ConnectPasswordFile+"}}]\n")
 	d.wantRefusal(run, "no alert would be sent")
 
 	_, err := stack.Open(t.Context(), d.Machine, run)
@@ -66,7 +117,7 @@ func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
 func TestANewAlertmanagerAcceptsTheAlertsOfAnOwnPrometheus(t *testing.T) {
 	d := newDebian(t)
 	d.installTheirs(prometheus, theirPrometheus)
-	d.connect(d.cluster("pve", 9921, topic))
+	wantText(t, d.connect(d.cluster("pve", 9921, topic)), "Alertmanager gets no login")
 	wantNoText(t, d.read("/etc/default/"+alertmanager), "--web.config.file")
 }
 

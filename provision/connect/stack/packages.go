@@ -121,6 +121,10 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 			missing = append(missing, svc.debianName())
 		}
 	}
+	if slices.Contains(missing, s.alertmanager.debianName()) && s.alertmanager.flag("web.config.file") == "" {
+		changes = append(changes, machine.Note(s.alertmanager.unit, "each user of this machine can silence alerts: Alertmanager gets no login, because "+
+			s.prometheus.config+" has none for it"))
+	}
 	if missing != nil {
 		text := "install Debian's " + strings.Join(missing, " and ")
 		install := machine.Change("packages", text, func(ctx context.Context) error { return s.install(ctx, missing) })
