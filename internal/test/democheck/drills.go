@@ -41,6 +41,11 @@ func checkKilledDrill(t *testing.T, d *Demo) {
 	d.Tool(t, "heal").Want(t, 0)
 	d.wantCeph(t, "osd stat", "6 up")
 	d.WaitHealthy(t)
+
+	// The writer outlives the drill. It removes its image after 5 minutes without an order.
+	poll.Until(t, "the removal of the test image", func() bool {
+		return !strings.Contains(d.onNode(t, 1, "rbd", "namespace", "ls", "rbd"), "quorate-drill")
+	})
 }
 
 // checkNodeDown is for the ways that leave the node off. It uses a test VM, because an earlier drill may have moved all HA guests away.
