@@ -201,6 +201,22 @@ func TestHardDisksGetNoDataOfAPoolOnSSDs(t *testing.T) {
 	}).must(t, operation.ExitOK, "5 to create, 1 to change")
 }
 
+func TestAPartitionHasTheDeviceClassOfItsDisk(t *testing.T) {
+	w := busyWorld(t, pvesim.V93)
+	for dev, kind := range map[string]string{"/dev/sde": "ssd", "/dev/sdf": "hdd"} {
+		for node := 1; node <= 3; node++ {
+			w.Fake.AddDisk(node, pvesim.Disk{Dev: dev, Bytes: 4e12, Type: kind})
+			w.Fake.PartitionDisk(node, dev, "ext4", "")
+		}
+	}
+	w.Fake.FillCeph(0.02)
+
+	w.Spec = busyFile(t, "01}]}", "01}, {dev: /dev/sdf2}]}")
+	refused(t, w, applyYes(""), "from the device class ssd to hdd")
+	w.Spec = busyFile(t, "01}]}", "01}, {dev: /dev/sde2}]}")
+	expect(t, w, applyYes(""), operation.ExitOK, "create an OSD on the partition /dev/sde2")
+}
+
 func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
 	pbs := func(fields string) []string {
 		return []string{"type: nfs, server: 10.0.10.50, export: /backup", "type: pbs, server: 10.0.10.50, datastore: main, prune: {last: 14}, " + fields}

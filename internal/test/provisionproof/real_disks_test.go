@@ -153,6 +153,7 @@ func (r *realDisks) Do(ctx context.Context, method, path string, p pve.Params, o
 // A listedDisk is a row of disks/list.
 type listedDisk struct {
 	Dev     string `json:"devpath"`
+	Type    string `json:"type"`
 	Parent  string `json:"parent,omitempty"`
 	Serial  string `json:"serial,omitempty"`
 	Used    string `json:"used,omitempty"`
@@ -224,7 +225,8 @@ func (r *realDisks) list(ctx context.Context, withPartitions bool) (map[string]l
 		if d.Type != "disk" || d.Serial == "" {
 			continue
 		}
-		disk := listedDisk{Dev: d.Path, Serial: d.Serial, Used: d.use(physical), Size: d.Size, OSD: osdOn(d.Path)}
+		// Each disk counts as an SSD, like those of the simulated OSDs.
+		disk := listedDisk{Dev: d.Path, Type: "ssd", Serial: d.Serial, Used: d.use(physical), Size: d.Size, OSD: osdOn(d.Path)}
 		if d.PTType == "gpt" {
 			disk.GPT = 1
 		}
@@ -234,7 +236,7 @@ func (r *realDisks) list(ctx context.Context, withPartitions bool) (map[string]l
 			disk.Used = "partitions"
 			for _, p := range slices.Backward(d.Children) {
 				if use := p.use(physical); withPartitions {
-					all[p.Path] = listedDisk{Dev: p.Path, Parent: d.Path, Used: use, Size: p.Size, GPT: disk.GPT, Mounted: p.mounted(), OSD: osdOn(p.Path)}
+					all[p.Path] = listedDisk{Dev: p.Path, Type: "partition", Parent: d.Path, Used: use, Size: p.Size, GPT: disk.GPT, Mounted: p.mounted(), OSD: osdOn(p.Path)}
 				} else if use != "" {
 					disk.Used = use
 				}

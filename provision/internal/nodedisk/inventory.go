@@ -52,10 +52,17 @@ func listWithPartitions(o *op.Op, node string) ([]pve.Disk, error) {
 }
 
 // AddPartitions returns the disks of a node, followed by their partitions. The disks keep their fields: in a list with partitions, the
-// API does not say what uses a disk.
+// API does not say what uses a disk. A partition gets the type of its disk, such as ssd, in place of "partition".
 func AddPartitions(o *op.Op, node string, disks []pve.Disk) ([]pve.Disk, error) {
 	all, err := listWithPartitions(o, node)
-	partitions := slices.DeleteFunc(all, func(d pve.Disk) bool { return d.Parent == "" })
+
+	var partitions []pve.Disk
+	for _, d := range all {
+		if d.Parent != "" {
+			d.Type = Inventory{Disks: all}.wholeDisk(d).Type
+			partitions = append(partitions, d)
+		}
+	}
 	return slices.Concat(disks, partitions), err
 }
 
