@@ -23,3 +23,19 @@ func TestAPagerGetsNoLoginThatItsProgramLacks(t *testing.T) {
 	upgrade()
 	expect(t, w, installPagers, operation.ExitOK)
 }
+
+// After an upgrade of the package, the relay ends itself, and systemd starts the new program some seconds later.
+func TestAPlanWaitsForARelayThatSystemdRestarts(t *testing.T) {
+	testkit.Slow(t)
+	w := machinesFor(t, smallFile(t, pvesim.V93, 3, oneOSD, monitored), pvesim.V93)
+	apply(t, w)
+	restarts := pvesim.Rule{Command: "is-active " + pager.RelayUnit, Node: 1, Status: 3, Body: "activating\n"}
+
+	forGood := w.Fake.Inject(restarts)
+	expect(t, w, planWith("--target pager"), operation.ExitOK, "pve1: start "+pager.RelayUnit)
+	forGood()
+
+	restarts.Times = 5
+	w.Fake.Inject(restarts)
+	expect(t, w, planWith("--target pager"), operation.ExitOK, "Nothing to change")
+}

@@ -1,14 +1,17 @@
 package op
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/netip"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // Run runs commands on a node, until one fails.
@@ -82,6 +85,20 @@ func (o *Op) HasPackage(node, name string) (bool, error) {
 // IsActive returns whether a unit of systemd is active on a node.
 func (o *Op) IsActive(node, unit string) (bool, error) {
 	return ActiveFrom(o.Run(node, nodes.Query("systemctl", "is-active", unit)))
+}
+
+// IsActiveAfterRestart is like IsActive, but waits some seconds for a unit that systemd is about to start again.
+func (o *Op) IsActiveAfterRestart(node, unit string) (active bool, err error) {
+	poll := wait.Poll{Clock: o.Clock, What: "the restart of " + unit + " on " + node, Every: time.Second, Limit: 10 * time.Second, Show: o.ReportWait}
+	err = poll.Until(o.Ctx, func(context.Context) (bool, string, error) {
+		state, err := o.Output(node, nodes.Query("systemctl", "is-active", unit))
+		active, err = ActiveFrom(err)
+		return strings.TrimSpace(state) != "activating", "", err
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return false, nil
+	}
+	return active, err
 }
 
 // ActiveFrom interprets the error of `systemctl is-active`. That command exits with 3 if the unit is not active, and in newer releases with

@@ -195,7 +195,8 @@ func (s *pagerStep) planInstall(o *op.Op, node string, c install.Config, files [
 	var running []string // the services that the change of the files restarts
 	var starts []engine.Change
 	for _, unit := range units {
-		active, err := o.IsActive(node, unit)
+		// The relay ends itself after an upgrade of its program. A plan during that pause would differ from the one that the user has seen.
+		active, err := o.IsActiveAfterRestart(node, unit)
 		if err != nil {
 			return nil, err
 		}
