@@ -35,7 +35,7 @@ func TestLabReplaceOSDs(t *testing.T) {
 		})
 		r.stage("dead", func() {
 			dead := r.on("S00201")
-			r.kill(dead, true)
+			r.lose(dead)
 			r.replace(dead, "S00202", operation.ExitOK, "has no other place for a copy")
 		})
 		r.stage("living, new disk first", func() { r.replace(r.on("S00301"), "S00302", operation.ExitOK, "it gets another ID") })
@@ -52,7 +52,7 @@ func TestLabReplaceOSDs(t *testing.T) {
 		r.stage("living", func() { r.replace(r.on("S00101"), "S00103", operation.ExitOK, "wait until Ceph has moved its data") })
 		r.stage("dead", func() {
 			dead := r.on("S00201")
-			r.kill(dead, true)
+			r.lose(dead)
 			r.replace(dead, "S00203", operation.ExitOK, "wait until Ceph has moved its data")
 		})
 		r.stage("a second OSD dies", func() {
@@ -94,7 +94,7 @@ func TestLabReplaceTheLargerOSD(t *testing.T) {
 	r.stage("living", func() { r.replace(r.on("S00101"), "S00103", operation.ExitOK, stuck) })
 	r.stage("dead", func() {
 		dead := r.on("S00201")
-		r.kill(dead, true)
+		r.lose(dead)
 		r.replace(dead, "S00203", operation.ExitOK, stuck)
 	})
 	var weights []float64
@@ -220,6 +220,15 @@ func (r *repairLab) kill(o pvesim.OSD, dead bool) {
 	if err := errors.Join(err, r.w.Fake.CrashOSD(o.ID, dead)); err != nil {
 		r.t.Fatal(err)
 	}
+}
+
+// lose kills an OSD with its data, and waits until Ceph has marked it down. Until then, the command refuses it, and says to wait.
+func (r *repairLab) lose(o pvesim.OSD) {
+	r.kill(o, true)
+	type state struct{ OSD, Up int }
+	polling.Until(r.t, fmt.Sprintf("osd.%d to be down", o.ID), func() bool {
+		return slices.Contains(askCeph[struct{ OSDs []state }](r.t, r.l, "osd dump").OSDs, state{OSD: o.ID})
+	})
 }
 
 func (r *repairLab) revive(o pvesim.OSD) {
