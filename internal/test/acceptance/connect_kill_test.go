@@ -66,7 +66,8 @@ func (s *connectSite) installation(t *testing.T) string {
 	t.Helper()
 	return s.sh(t, `find /etc/quorate /etc/prometheus /etc/default /etc/systemd/system /usr/local/bin /usr/local/lib /usr/local/share \
 	/var/lib/quorate-connect -printf '%p %u:%g %m\n' | sort
-find /etc/prometheus /etc/default /etc/systemd/system /etc/quorate/pve/flags -type f ! -name '*.pem' ! -name '*.password' | sort | xargs sha256sum
+find /etc/prometheus /etc/default /etc/systemd/system /etc/quorate/pve/flags -type f ! -name '*.pem' ! -name '*.password' ! -name quorate-alertmanager-web.yml |
+	sort | xargs sha256sum
 ls /usr/sbin/policy-rc.d 2>&1 || true
 dpkg --audit
 systemctl show --property=Id,ActiveState,UnitFileState,NeedDaemonReload quorate@pve prometheus prometheus-alertmanager
