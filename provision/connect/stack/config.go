@@ -48,8 +48,7 @@ func (s *Stack) planEdit(ctx context.Context, svc service, old, text []byte, wha
 		if err := errors.Join(err, s.m.Mark(svc.unit)); err != nil {
 			return err
 		}
-		_, err = yamledit.WriteFile(s.m.Path(svc.config), text)
-		return err
+		return s.edit(svc.config, text)
 	})
 	if svc.owner == ours {
 		return []engine.Change{c}, nil
@@ -65,6 +64,13 @@ func (s *Stack) planEdit(ctx context.Context, svc service, old, text []byte, wha
 		changes = append(changes, machine.Note(svc.config, note))
 	}
 	return changes, err
+}
+
+// edit gives a file that the user may have written a new text, and keeps a copy.
+func (s *Stack) edit(file string, text []byte) error {
+	s.m.RemoveLeftovers(path.Dir(file))
+	_, err := yamledit.WriteFile(s.m.Path(file), text)
+	return err
 }
 
 func checkConfigArgs(svc service) []string {

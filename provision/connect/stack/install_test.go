@@ -149,6 +149,18 @@ func TestAfterAKillAtEachChangeTheNextRunCompletes(t *testing.T) {
 	}
 }
 
+func TestAnEditRemovesTheTemporaryFileOfAKilledOne(t *testing.T) {
+	const leftover = "/etc/prometheus/.quorate-1.tmp"
+	d := newDebian(t)
+	d.connect(d.cluster("pve", 9921, topic))
+	d.write(leftover, "half of a copy")
+
+	d.connect(d.cluster("pve", 9921, "ntfy://ntfy.example/other"))
+	if d.Exists(leftover) {
+		t.Error(leftover + " is left")
+	}
+}
+
 func TestARunThatWasKilledCanBeRemoved(t *testing.T) {
 	for _, limit := range []int{1, 2, 4, 6, 7, 8, 11} {
 		d := newDebian(t)

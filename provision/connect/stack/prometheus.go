@@ -211,8 +211,7 @@ func (s *Stack) planGraceFlag() ([]engine.Change, error) {
 		if err := s.m.Mark(restartMark(s.prometheus.unit)); err != nil {
 			return err
 		}
-		_, err := yamledit.WriteFile(s.m.Path(file), text)
-		return err
+		return s.edit(file, text)
 	})}, nil
 }
 
