@@ -33,11 +33,9 @@ func TestLabReplaceOSDs(t *testing.T) {
 			r.replace(old, "", operation.ExitOK, "has no other place for a copy")
 			r.replace(old, "S00102", operation.ExitOK)
 		})
-		r.stage("dead", func() {
-			dead := r.on("S00201")
-			r.lose(dead)
-			r.replace(dead, "S00202", operation.ExitOK, "has no other place for a copy")
-		})
+		dead := r.on("S00201")
+		r.lose(dead)
+		r.stage("dead", func() { r.replace(dead, "S00202", operation.ExitOK, "has no other place for a copy") })
 		r.stage("living, new disk first", func() { r.replace(r.on("S00301"), "S00302", operation.ExitOK, "it gets another ID") })
 		r.stage("a second OSD dies", func() {
 			old, second := r.on("S00102"), r.on("S00202")
@@ -50,11 +48,9 @@ func TestLabReplaceOSDs(t *testing.T) {
 	t.Run("two OSDs on each node", func(t *testing.T) {
 		r := newRepairLab(t, 2, "pve1", 16)
 		r.stage("living", func() { r.replace(r.on("S00101"), "S00103", operation.ExitOK, "wait until Ceph has moved its data") })
-		r.stage("dead", func() {
-			dead := r.on("S00201")
-			r.lose(dead)
-			r.replace(dead, "S00203", operation.ExitOK, "wait until Ceph has moved its data")
-		})
+		dead := r.on("S00201")
+		r.lose(dead)
+		r.stage("dead", func() { r.replace(dead, "S00203", operation.ExitOK, "wait until Ceph has moved its data") })
 		r.stage("a second OSD dies", func() {
 			old, second := r.on("S00301"), r.on("S00102")
 			r.before("safe-to-destroy", func() { r.kill(second, true) })
@@ -92,11 +88,9 @@ func TestLabReplaceTheLargerOSD(t *testing.T) {
 	})
 	const stuck = "Ceph found no OSD for a copy of"
 	r.stage("living", func() { r.replace(r.on("S00101"), "S00103", operation.ExitOK, stuck) })
-	r.stage("dead", func() {
-		dead := r.on("S00201")
-		r.lose(dead)
-		r.replace(dead, "S00203", operation.ExitOK, stuck)
-	})
+	dead := r.on("S00201")
+	r.lose(dead)
+	r.stage("dead", func() { r.replace(dead, "S00203", operation.ExitOK, stuck) })
 	var weights []float64
 	for _, osd := range askCeph[struct {
 		Nodes []struct {
@@ -223,8 +217,12 @@ func (r *repairLab) kill(o pvesim.OSD, dead bool) {
 }
 
 // lose kills an OSD with its data, and waits until Ceph has marked it down. Until then, the command refuses it, and says to wait.
+// It also waits out the OSD's read lease, for which Ceph can block the writes to its placement groups.
 func (r *repairLab) lose(o pvesim.OSD) {
+	const readLease = 16 * time.Second
 	r.kill(o, true)
+	time.Sleep(readLease)
+
 	type state struct{ OSD, Up int }
 	polling.Until(r.t, fmt.Sprintf("osd.%d to be down", o.ID), func() bool {
 		return slices.Contains(askCeph[struct{ OSDs []state }](r.t, r.l, "osd dump").OSDs, state{OSD: o.ID})
