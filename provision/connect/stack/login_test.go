@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/machine"
-	"github.com/quorate/quorate/provision/connect/stack"
 )
 
 // asRoot returns a client that can read the password of Alertmanager.
@@ -107,8 +107,9 @@ func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
 	d.write(prometheusYML, "scrape_configs: [{job_name: am, basic_auth: {username: quorate-pager, password_file: "+pager.ConnectPasswordFile+"}}]\n")
 	d.wantRefusal(run, "no alert would be sent")
 
-	_, err := stack.Open(t.Context(), d.Machine, run)
-	d.write(prometheusYML, "alerting:\n  alertmanagers:\n    - "+strings.Split(err.Error(), "`")[1]+"\n")
+	advice.Follow(t, "lacks the login of Alertmanager", d.try(&run), func(r advice.Reason) {
+		d.write(prometheusYML, "alerting:\n  alertmanagers:\n    - "+r.Command("{static_configs")+"\n")
+	})
 	d.connect(run)
 	d.wantMatchingLogin()
 	d.wantValid()
