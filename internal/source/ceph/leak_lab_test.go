@@ -5,7 +5,8 @@ package ceph
 import (
 	"errors"
 	"os"
-	"runtime/debug"
+	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -29,8 +31,7 @@ func TestLabFailedConnectionsLeaveNothing(t *testing.T) {
 	}
 	runInNode := func(helper string) {
 		cmd := l.Command(t.Context(), 1, exe, "-test.v", "-test.run=^"+helper+"$", "-test.timeout=10m")
-		// With an arena for each thread, connections that run at once leave freed memory in all of them.
-		cmd.Env = append(os.Environ(), "MALLOC_ARENA_MAX=1", dialerEnv+"="+l.CephConf()+" "+l.CephKeyring())
+		cmd.Env = append(os.Environ(), dialerEnv+"="+l.CephConf()+" "+l.CephKeyring())
 		out, err := cmd.CombinedOutput()
 		t.Logf("%s", out)
 		if err != nil || !strings.Contains(string(out), "--- PASS: "+helper) {
@@ -84,45 +85,64 @@ func failToConnect(t *testing.T, access Access, want Kind, atOnce int) {
 			group.Wait()
 		}
 	}
-	dial(50) // the first connections fill the pools of malloc and of the Go runtime
-	// Sometimes a pool grows once more. A leak grows in each round.
-	for range 2 {
-		if leavesNothing(t, func() { dial(200) }) {
-			return
-		}
-	}
-	t.Error("the failed connections have left threads, files or memory")
-}
-
-func leavesNothing(t *testing.T, do func()) bool {
-	t.Helper()
+	dial(50) // librados allocates some memory only once
 	before := readFootprint(t)
-	do()
+	dial(200)
 
-	// A handle that is not freed keeps a thread and more than 100 KiB. The Go runtime keeps each thread that it has once needed.
+	// A handle that is not freed keeps a thread and more than 100 KiB. Each idle thread of the Go runtime has about 40 KiB of malloc.
 	level := func(now footprint) bool {
-		return now.threads <= before.threads+5 && now.files <= before.files && now.memoryKiB <= before.memoryKiB+4096
+		return now.threads <= before.threads && now.files <= before.files && now.memoryKiB <= before.memoryKiB+2048
 	}
 	poll := testkit.Poll{Every: 100 * time.Millisecond, Limit: 10 * time.Second}
 	var after footprint
 	poll.Wait(func() bool { after = readFootprint(t); return level(after) })
 	t.Logf("before %+v, after %+v", before, after)
-	return level(after)
+	if !level(after) {
+		t.Error("the failed connections have left threads, files or memory")
+	}
 }
 
+// A footprint leaves out what grows without a leak: the threads of the Go runtime, and the pages that malloc keeps after a free.
 type footprint struct{ threads, files, memoryKiB int }
 
 func readFootprint(t *testing.T) footprint {
 	t.Helper()
-	debug.FreeOSMemory()
 	self, err := procfs.Self()
 	if err != nil {
 		t.Fatal(err)
 	}
-	stat, statErr := self.Stat()
+	ourName, nameErr := self.Comm()
+	threads, threadsErr := procfs.AllThreads(self.PID)
 	files, filesErr := self.FileDescriptorsLen()
-	if err := errors.Join(statErr, filesErr); err != nil {
+	if err := errors.Join(nameErr, threadsErr, filesErr); err != nil {
 		t.Fatal(err)
 	}
-	return footprint{threads: stat.NumThreads, files: files, memoryKiB: stat.ResidentMemory() / 1024}
+
+	// librados gives its threads other names.
+	threads = slices.DeleteFunc(threads, func(thread procfs.Proc) bool {
+		name, err := thread.Comm()
+		return err != nil || name == ourName // an error means that the thread has ended
+	})
+	return footprint{threads: len(threads), files: files, memoryKiB: allocatedKiB(t)}
+}
+
+// mallocInfo is struct mallinfo2 of glibc.
+type mallocInfo struct {
+	Arena, Ordblks, Smblks, Hblks, Hblkhd, Usmblks, Fsmblks, Uordblks, Fordblks, Keepcost uint64
+}
+
+// allocatedKiB returns the memory that is in use in the heaps of C and Go.
+func allocatedKiB(t *testing.T) int {
+	t.Helper()
+	var mallinfo func() mallocInfo
+	libc := clib.Library{File: "libc.so.6", Package: "libc6", Functions: []clib.Function{clib.Func("mallinfo2", &mallinfo)}}
+	if err := libc.Load(); err != nil {
+		t.Fatal(err)
+	}
+	c := mallinfo()
+
+	var heap runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&heap)
+	return int((c.Uordblks + c.Hblkhd + heap.HeapAlloc) / 1024)
 }
