@@ -15,13 +15,20 @@ func AlertmanagerEntries(config []byte, matches func(target string) bool) (entri
 		return nil
 	}
 
-	hasTarget := func(group *yaml.Node) bool {
-		return slices.ContainsFunc(yamledit.Items(group, "targets"), func(target *yaml.Node) bool { return matches(target.Value) })
-	}
 	for _, entry := range yamledit.Items(root, "alerting", "alertmanagers") {
-		if slices.ContainsFunc(yamledit.Items(entry, "static_configs"), hasTarget) {
+		if slices.ContainsFunc(StaticTargets(entry), matches) {
 			entries = append(entries, entry)
 		}
 	}
 	return entries
+}
+
+// StaticTargets returns the addresses in static_configs of an entry of `alertmanagers`.
+func StaticTargets(entry *yaml.Node) (targets []string) {
+	for _, group := range yamledit.Items(entry, "static_configs") {
+		for _, target := range yamledit.Items(group, "targets") {
+			targets = append(targets, target.Value)
+		}
+	}
+	return targets
 }

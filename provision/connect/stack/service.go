@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/pager/client"
 )
@@ -329,13 +330,11 @@ func (s *Stack) countAlertmanagers() (here, others int, err error) {
 		if yamledit.Get(entry, "static_configs") == nil {
 			others++
 		}
-		for _, group := range yamledit.Items(entry, "static_configs") {
-			for _, target := range yamledit.Items(group, "targets") {
-				if host, _, _ := net.SplitHostPort(target.Value); slices.Contains(s.hosts, host) {
-					here++
-				} else {
-					others++
-				}
+		for _, target := range bundle.StaticTargets(entry) {
+			if host, _, _ := net.SplitHostPort(target); slices.Contains(s.hosts, host) {
+				here++
+			} else {
+				others++
 			}
 		}
 	}
