@@ -85,14 +85,14 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 		Alertmanager: cmp.Or(s.alertmanager.url, unmanaged(s.alertmanager.program).url),
 		Dir:          s.m.Path(shareDir),
 		UIDPrefix:    "quorate-connect-",
-		LogsIn:       s.alertmanager.hasOurLogin(),
 	}
-	if setup.LogsIn {
+	if s.alertmanager.hasOurLogin() {
 		login, err := s.readLogin()
 		if err != nil {
 			return nil, nil, err
 		}
-		variables, dropIn := login.ForGrafana(grafanaEnvFile)
+		setup.PasswordVariable = "QUORATE_CONNECT_PASSWORD" // a pager can later add its own variable to the same Grafana
+		variables, dropIn := setup.Environment(login, grafanaEnvFile)
 		files = []machine.File{
 			{Path: grafanaEnvFile, Data: []byte(variables), Mode: 0o600, Marks: []string{grafanaUnit}},
 			{Path: grafanaDropIn, Data: []byte(dropIn), Mode: 0o644, Marks: []string{grafanaUnit}},
