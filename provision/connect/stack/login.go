@@ -2,11 +2,13 @@ package stack
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -39,11 +41,12 @@ func (s *Stack) prometheusLogsIn() (bool, error) {
 	return text == nil && s.prometheus.owner == ours || s.hasLoginSetting(text), err
 }
 
-// hasLoginSetting reports whether a prometheus.yml has our login for an Alertmanager on this machine.
+// hasLoginSetting reports whether a prometheus.yml has our login for the Alertmanager of this machine.
 func (s *Stack) hasLoginSetting(config []byte) bool {
+	_, itsPort, _ := net.SplitHostPort(s.alertmanager.address) // "" until Alertmanager is found
 	isHere := func(target string) bool {
-		host, _, _ := net.SplitHostPort(target)
-		return slices.Contains(s.hosts, host)
+		host, port, _ := net.SplitHostPort(target)
+		return slices.Contains(s.hosts, host) && port == cmp.Or(itsPort, strconv.Itoa(s.alertmanager.port))
 	}
 	return slices.ContainsFunc(bundle.AlertmanagerEntries(config, isHere), func(entry *yaml.Node) bool {
 		return yamledit.Text(entry, "basic_auth", "username") == secure.PagerUser &&
@@ -70,9 +73,13 @@ func (s *Stack) checkLogin() error {
 	if logsIn, err := s.prometheusLogsIn(); logsIn || err != nil {
 		return err
 	}
-	return fmt.Errorf("no alert would be sent, because %s lacks the login of Alertmanager: "+
-		"add `{static_configs: [{targets: [%q]}], %s}` to `alerting: alertmanagers:` there, in place of an entry with that target",
-		s.prometheus.config, s.alertmanager.address, s.loginSetting())
+	return fmt.Errorf("no alert would be sent, because %s lacks the login of Alertmanager: %s", s.prometheus.config, s.loginAdvice())
+}
+
+// loginAdvice says how to edit prometheus.yml so that Prometheus sends the login.
+func (s *Stack) loginAdvice() string {
+	return fmt.Sprintf("add `{static_configs: [{targets: [%q]}], %s}` to `alerting: alertmanagers:` there, in place of an entry with that target",
+		s.alertmanager.address, s.loginSetting())
 }
 
 // planLogin returns the changes that write the two files. Alertmanager needs the hash at its first start. The password needs the group of

@@ -3,6 +3,7 @@ package stack_test
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -81,23 +82,51 @@ func TestTheCheckFailsIfAlertmanagerRejectsPrometheus(t *testing.T) {
 	testkit.Slow(t)
 	d := newDebian(t)
 	d.hasDaemons = true
-	d.connect(d.cluster("pve", 9921, "ntfy://"+testkit.Address(t)+"/topic?scheme=http"))
-	d.edit(prometheusYML, "      basic_auth: {username: quorate-pager", "      # basic_auth: {username: quorate-pager")
-	if err := d.onUnit("restart", prometheus); err != nil {
-		t.Fatal(err)
-	}
+	run := d.cluster("pve", 9921, "ntfy://"+testkit.Address(t)+"/topic?scheme=http")
+	d.connect(run)
 
-	p := d.asRoot()
-	p.Prometheus, p.Alertmanager = d.address(prometheus), ""
-	testkit.Poll{Every: time.Second, Limit: time.Minute}.Eventually(t, func() error {
-		report, err := promcheck.Run(t.Context(), p, false, func(string) {})
-		for _, item := range report.Items {
-			if item.State == check.Failed && strings.Contains(item.Found, "Prometheus has none for it") {
-				return nil
-			}
+	// wantRejections restarts Prometheus, and checks it with and without --alertmanager.
+	wantRejections := func(want int) {
+		t.Helper()
+		if err := d.onUnit("restart", prometheus); err != nil {
+			t.Fatal(err)
 		}
-		return fmt.Errorf("the check finds %v (%v)", report.Items, err)
+		p := d.asRoot()
+		p.Prometheus = d.address(prometheus)
+		for _, p.Alertmanager = range []string{"", p.Alertmanager} {
+			testkit.Poll{Every: time.Second, Limit: time.Minute}.Eventually(t, func() error {
+				report, err := promcheck.Run(t.Context(), p, false, func(string) {})
+				if countItems(report, check.OK, " answers") != 1 || countItems(report, check.Failed, "Prometheus has none for it") != want {
+					return fmt.Errorf("with --alertmanager %q, the check finds %v (%v)", p.Alertmanager, report.Items, err)
+				}
+				return nil
+			})
+		}
+	}
+	d.edit(prometheusYML, "      basic_auth: {username: quorate-pager", "      # basic_auth: {username: quorate-pager")
+	wantRejections(1)
+
+	advice.Follow(t, "lacks the login of Alertmanager", d.try(&run), func(r advice.Reason) {
+		d.edit(prometheusYML, fmt.Sprintf("static_configs: [{targets: [%q]}]", d.address(alertmanager)), r.Command("{static_configs"))
 	})
+	wantRejections(0)
+}
+
+func countItems(report check.Report, state check.State, text string) (n int) {
+	for _, item := range report.Items {
+		if item.State == state && strings.Contains(item.Found, text) {
+			n++
+		}
+	}
+	return n
+}
+
+func TestTheLoginForAnotherPortDoesNotCount(t *testing.T) {
+	d := newDebian(t)
+	run := d.cluster("pve", 9921, topic)
+	d.connect(run)
+	d.edit(prometheusYML, "      basic_auth:", "    - static_configs: [{targets: ['localhost:1']}]\n      basic_auth:")
+	d.wantRefusal(run, "no alert would be sent")
 }
 
 func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
@@ -120,6 +149,22 @@ func TestANewAlertmanagerAcceptsTheAlertsOfAnOwnPrometheus(t *testing.T) {
 	d.installTheirs(prometheus, theirPrometheus)
 	wantText(t, d.connect(d.cluster("pve", 9921, topic)), "Alertmanager gets no login")
 	wantNoText(t, d.read("/etc/default/"+alertmanager), "--web.config.file")
+}
+
+func TestANewAlertmanagerGetsTheLoginThatAnOwnPrometheusSends(t *testing.T) {
+	d := newDebian(t).withTools()
+	d.installTheirs(prometheus, theirPrometheus)
+	run := d.cluster("pve", 9921, topic)
+	plan, _, _ := d.apply(run, 0)
+	entry := regexp.MustCompile("`({static_configs.*})`").FindStringSubmatch(plan)
+	if entry == nil {
+		t.Fatalf("the plan has no entry with the login:\n%s", plan)
+	}
+
+	d.edit(prometheusYML, "static_configs:\n    - targets: ['"+d.address(alertmanager)+"']", entry[1])
+	wantNoText(t, d.connect(run), "gets no login")
+	d.wantMatchingLogin()
+	d.wantValid()
 }
 
 func TestGrafanaGetsThePasswordOfAlertmanagerFromAFileOfRoot(t *testing.T) {

@@ -6,17 +6,12 @@ import (
 	"errors"
 	"io/fs"
 	"net"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"syscall"
 
-	"go.yaml.in/yaml/v3"
-
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/amroute"
-	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 )
@@ -38,8 +33,8 @@ type deliveryCheck struct {
 	show                func(line string)
 }
 
-// checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts. If the user has named one in p.Alertmanager, it checks
-// only that one.
+// checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts. If the user has named one in p.Alertmanager, it reads
+// the configuration of only that one.
 func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
 	all, err := p.Alertmanagers(ctx)
 	switch {
@@ -62,6 +57,7 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 		d.loaded = s.loadedAlerts(external)
 	}
 
+	items = append(items, checkLogins(ctx, p, all)...)
 	if p.Alertmanager != "" {
 		const mustListen = true // the user has given this address
 		return append(items, d.checkAlertmanager(ctx, p, mustListen)...)
@@ -70,31 +66,9 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 	for _, address := range all {
 		var same bool
 		p.Alertmanager, same = addressFromHere(*address, p.Prometheus)
-		if same && isRejected(ctx, p, address.Host) {
-			items = append(items, failed(alertmanagerItem, address.Host+" needs a login, and Prometheus has none for it, so no alert is sent",
-				"add basic_auth to its entry in `alerting` of prometheus.yml, and reload Prometheus; `quorate connect` prints that of its own Alertmanager"))
-		}
 		items = append(items, d.checkAlertmanager(ctx, p, same)...)
 	}
 	return items
-}
-
-// isRejected reports whether the Alertmanager of p needs a login, while Prometheus has it as a static target without one. The other
-// checks cannot see that, because they log in themselves.
-func isRejected(ctx context.Context, p client.Pager, target string) bool {
-	config, _ := p.Config(ctx) // the check of the external labels reports an error
-	entries := bundle.AlertmanagerEntries(config, func(t string) bool { return t == target })
-	hasLogin := func(entry *yaml.Node) bool {
-		return slices.ContainsFunc([]string{"basic_auth", "authorization", "oauth2", "sigv4", "http_headers"},
-			func(key string) bool { return yamledit.Get(entry, key) != nil })
-	}
-	if entries == nil || slices.ContainsFunc(entries, hasLogin) {
-		return false
-	}
-
-	p.PasswordFiles = nil
-	_, err := p.Status(ctx)
-	return client.HasStatus(err, http.StatusUnauthorized)
 }
 
 func isLoopback(u *url.URL) bool {
