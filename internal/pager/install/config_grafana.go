@@ -16,6 +16,9 @@ const (
 	GrafanaUnit   = "grafana-server.service"
 	grafanaDir    = "/etc/grafana/provisioning/"
 
+	// GrafanaOfConnect exists if `quorate connect` has set up Grafana. The data sources of a pager would replace those, by their names.
+	GrafanaOfConnect = grafanaDir + "datasources/quorate-connect.yaml"
+
 	// GrafanaDropIn gives Grafana the password of Alertmanager as grafanaVariable, from a file that only root can read.
 	GrafanaDropIn   = pager.UnitDir + GrafanaUnit + ".d/quorate.conf"
 	grafanaEnvFile  = pager.Dir + "/grafana.env"
@@ -34,17 +37,15 @@ func (c Config) Grafana(node string) ([]File, error) {
 		Alertmanager: "http://" + pager.Local(pager.AlertmanagerPort),
 		Dir:          pager.Dir,
 		UIDPrefix:    "quorate-pager-",
-	}
-	if c.Login.Password != "" {
-		setup.PasswordVariable = grafanaVariable
+		LogsIn:       c.Login.Password != "",
 	}
 	out, err := setup.Provisioning()
 	if err != nil {
 		return nil, err
 	}
 
-	if setup.PasswordVariable != "" {
-		variables, dropIn := setup.Environment(c.Login, grafanaEnvFile)
+	if setup.LogsIn {
+		variables, dropIn := c.Login.ForGrafana(grafanaEnvFile)
 		out = append(out,
 			File{grafanaEnvFile, "0600", []byte(variables), GrafanaUnit},
 			File{GrafanaDropIn, "0644", []byte(pager.FileHeader + dropIn), GrafanaUnit},
@@ -57,24 +58,24 @@ func (c Config) Grafana(node string) ([]File, error) {
 	return append(out, inDir(pages, "/dashboards/", "")...), err // no restart: Grafana watches the dashboards
 }
 
+// ForGrafana returns the content of envFile, which has the password for GrafanaSetup.LogsIn, and a drop-in with which Grafana reads it.
+func (l Login) ForGrafana(envFile string) (variables, dropIn string) {
+	return grafanaVariable + "=" + l.Password + "\n", "[Service]\nEnvironmentFile=-" + envFile + "\n"
+}
+
 // A GrafanaSetup adds Quorate's dashboards and data sources to a Grafana that may have others.
 type GrafanaSetup struct {
 	Prometheus, Alertmanager string // URLs
 	Dir                      string // has the directory "dashboards"
 	UIDPrefix                string // of the data sources
-	PasswordVariable         string // has the password of Alertmanager in the environment of Grafana; "" if there is no login
-}
-
-// Environment returns the content of envFile, which sets PasswordVariable, and a drop-in with which Grafana reads it.
-func (g GrafanaSetup) Environment(l Login, envFile string) (variables, dropIn string) {
-	return g.PasswordVariable + "=" + l.Password + "\n", "[Service]\nEnvironmentFile=-" + envFile + "\n"
+	LogsIn                   bool   // Alertmanager requires a Login
 }
 
 // Provisioning returns the files of GrafanaProvisioning.
 func (g GrafanaSetup) Provisioning() (out []File, err error) {
 	login := ""
-	if g.PasswordVariable != "" {
-		login = "\n    basicAuth: true\n    basicAuthUser: " + secure.PagerUser + "\n    secureJsonData:\n      basicAuthPassword: $" + g.PasswordVariable
+	if g.LogsIn {
+		login = "\n    basicAuth: true\n    basicAuthUser: " + secure.PagerUser + "\n    secureJsonData:\n      basicAuthPassword: $" + grafanaVariable
 	}
 	adapt := strings.NewReplacer(
 		"http://localhost:9090", g.Prometheus,

@@ -85,14 +85,14 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 		Alertmanager: cmp.Or(s.alertmanager.url, unmanaged(s.alertmanager.program).url),
 		Dir:          s.m.Path(shareDir),
 		UIDPrefix:    "quorate-connect-",
+		LogsIn:       s.alertmanager.hasOurLogin(),
 	}
-	if s.alertmanager.hasOurLogin() {
+	if setup.LogsIn {
 		login, err := s.readLogin()
 		if err != nil {
 			return nil, nil, err
 		}
-		setup.PasswordVariable = "QUORATE_CONNECT_PASSWORD" // a pager can later add its own variable to the same Grafana
-		variables, dropIn := setup.Environment(login, grafanaEnvFile)
+		variables, dropIn := login.ForGrafana(grafanaEnvFile)
 		files = []machine.File{
 			{Path: grafanaEnvFile, Data: []byte(variables), Mode: 0o600, Marks: []string{grafanaUnit}},
 			{Path: grafanaDropIn, Data: []byte(dropIn), Mode: 0o644, Marks: []string{grafanaUnit}},
@@ -106,7 +106,7 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 
 	provisioning, err := setup.Provisioning()
 	for _, f := range provisioning {
-		file := path.Join(path.Dir(f.Path), "quorate-connect.yaml")
+		file := path.Join(path.Dir(f.Path), path.Base(install.GrafanaOfConnect))
 		// A data source outlasts its file, and Grafana refuses to delete one that is not editable.
 		text := bytes.ReplaceAll(f.Data, []byte("    access: proxy\n"), []byte("    access: proxy\n    editable: true\n"))
 		files = append(files, machine.File{Path: file, Data: text, Mode: 0o644, Marks: []string{grafanaUnit}})

@@ -175,9 +175,9 @@ func TestGrafanaGetsThePasswordOfAlertmanagerFromAFileOfRoot(t *testing.T) {
 	d.connect(d.cluster("pve", 9921, topic))
 
 	password := d.read(pager.ConnectPasswordFile)
-	wantText(t, d.files()[envFile], "-rw-------\nQUORATE_CONNECT_PASSWORD="+password+"\n")
+	wantText(t, d.files()[envFile], "-rw-------\nQUORATE_PAGER_PASSWORD="+password+"\n")
 	wantText(t, d.read("/etc/systemd/system/grafana-server.service.d/quorate-connect.conf"), "EnvironmentFile=-"+envFile)
-	wantText(t, d.read("/etc/grafana/provisioning/datasources/quorate-connect.yaml"), "basicAuthPassword: $QUORATE_CONNECT_PASSWORD")
+	wantText(t, d.read("/etc/grafana/provisioning/datasources/quorate-connect.yaml"), "basicAuthPassword: $QUORATE_PAGER_PASSWORD")
 	wantText(t, strings.Join(d.Commands(), "\n"), "systemctl daemon-reload\nsystemctl restart grafana-server")
 
 	d.remove("pve", 9921)

@@ -174,11 +174,14 @@ func (s *pagerStep) planInstall(o *op.Op, node string, c install.Config, files [
 	}
 
 	units := install.Units()
-	grafana, err := o.Existing(node, install.GrafanaConfig)
+	grafana, err := o.Existing(node, install.GrafanaConfig, install.GrafanaOfConnect)
 	if err != nil {
 		return nil, err
 	}
-	if len(grafana) > 0 {
+	if slices.Contains(grafana, install.GrafanaOfConnect) {
+		const text = "Grafana is not changed, because `quorate connect` has set it up"
+		changes = append(changes, engine.Change{Node: node, Text: text, Path: install.GrafanaOfConnect, Action: engine.Noop})
+	} else if len(grafana) > 0 {
 		more, err := c.Grafana(node)
 		if err != nil {
 			return nil, err
