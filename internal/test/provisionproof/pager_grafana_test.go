@@ -17,5 +17,5 @@ func TestAPagerLeavesTheGrafanaOfConnectAlone(t *testing.T) {
 	expect(t, w, planWith("--target pager"), operation.ExitOK, "pve1: start "+install.GrafanaUnit)
 
 	w.Fake.RunCommand(1, "tee "+install.GrafanaOfConnect, "apiVersion: 1\n")
-	expect(t, w, planWith("--target pager"), operation.ExitOK, "Nothing to change", "`quorate connect` has set it up")
+	expect(t, w, planWith("--target pager"), operation.ExitOK, "Nothing to change", "Grafana is not changed")
 }

@@ -35,7 +35,17 @@ func TestAPlanWaitsForARelayThatSystemdRestarts(t *testing.T) {
 	expect(t, w, planWith("--target pager"), operation.ExitOK, "pve1: start "+pager.RelayUnit)
 	forGood()
 
-	restarts.Times = 5
+	// A relay that crashes is active in one of six samples. A rule counts only the commands that no earlier rule has answered.
+	var ends []func()
+	for range 5 {
+		restarts.Times = 5
+		ends = append(ends, w.Fake.Inject(restarts), w.Fake.Inject(pvesim.Rule{Command: restarts.Command, Node: 1, Body: "active\n", Times: 1}))
+	}
+	expect(t, w, planWith("--target pager"), operation.ExitOK, "pve1: start "+pager.RelayUnit)
+	for _, end := range ends {
+		end()
+	}
+
 	w.Fake.Inject(restarts)
 	expect(t, w, planWith("--target pager"), operation.ExitOK, "Nothing to change")
 }

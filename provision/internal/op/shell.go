@@ -87,13 +87,19 @@ func (o *Op) IsActive(node, unit string) (bool, error) {
 	return ActiveFrom(o.Run(node, nodes.Query("systemctl", "is-active", unit)))
 }
 
-// IsActiveAfterRestart is like IsActive, but waits some seconds for a unit that systemd is about to start again.
+// IsActiveAfterRestart is like IsActive, but waits some seconds for a unit that systemd is about to start again. That unit must then
+// stay active for 3 seconds, because one that crashes at each start is active for a moment too.
 func (o *Op) IsActiveAfterRestart(node, unit string) (active bool, err error) {
-	poll := wait.Poll{Clock: o.Clock, What: "the restart of " + unit + " on " + node, Every: time.Second, Limit: 10 * time.Second, Show: o.ReportWait}
+	samplesLeft := 0
+	poll := wait.Poll{Clock: o.Clock, What: "the restart of " + unit + " on " + node, Every: time.Second, Limit: 15 * time.Second, Show: o.ReportWait}
 	err = poll.Until(o.Ctx, func(context.Context) (bool, string, error) {
 		state, err := o.Output(node, nodes.Query("systemctl", "is-active", unit))
 		active, err = ActiveFrom(err)
-		return strings.TrimSpace(state) != "activating", "", err
+		samplesLeft--
+		if strings.TrimSpace(state) == "activating" {
+			samplesLeft = 4
+		}
+		return samplesLeft <= 0, "", err
 	})
 	if errors.Is(err, wait.ErrTimeout) {
 		return false, nil

@@ -179,7 +179,7 @@ func (s *pagerStep) planInstall(o *op.Op, node string, c install.Config, files [
 		return nil, err
 	}
 	if slices.Contains(grafana, install.GrafanaOfConnect) {
-		const text = "Grafana is not changed, because `quorate connect` has set it up"
+		const text = "Grafana is not changed, because " + install.GrafanaOfConnect + " sets it up for Quorate already"
 		changes = append(changes, engine.Change{Node: node, Text: text, Path: install.GrafanaOfConnect, Action: engine.Noop})
 	} else if len(grafana) > 0 {
 		more, err := c.Grafana(node)
@@ -198,8 +198,12 @@ func (s *pagerStep) planInstall(o *op.Op, node string, c install.Config, files [
 	var running []string // the services that the change of the files restarts
 	var starts []engine.Change
 	for _, unit := range units {
-		// The relay ends itself after an upgrade of its program. A plan during that pause would differ from the one that the user has seen.
-		active, err := o.IsActiveAfterRestart(node, unit)
+		// These two end themselves after an upgrade of their program. A plan during that pause would differ from the one that the user has seen.
+		isActive := o.IsActive
+		if unit == pager.RelayUnit || unit == pager.TargetsUnit {
+			isActive = o.IsActiveAfterRestart
+		}
+		active, err := isActive(node, unit)
 		if err != nil {
 			return nil, err
 		}
