@@ -8,9 +8,10 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// AlertmanagerEntries returns the entries of `alerting` in a prometheus.yml that have a matching static target. An invalid file has none.
+// AlertmanagerEntries returns the entries of `alerting` in a prometheus.yml that have a matching static target. It omits those in
+// Quorate's blocks, which the next run replaces. An invalid file has none.
 func AlertmanagerEntries(config []byte, matches func(target string) bool) (entries []*yaml.Node) {
-	root, err := yamledit.Parse(config)
+	root, err := yamledit.Theirs(config)
 	if err != nil {
 		return nil
 	}

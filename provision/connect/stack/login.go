@@ -49,8 +49,11 @@ func (s *Stack) hasLoginSetting(config []byte) bool {
 		return slices.Contains(s.hosts, host) && port == cmp.Or(itsPort, strconv.Itoa(s.alertmanager.port))
 	}
 	return slices.ContainsFunc(bundle.AlertmanagerEntries(config, isHere), func(entry *yaml.Node) bool {
-		return yamledit.Text(entry, "basic_auth", "username") == secure.PagerUser &&
-			path.Base(yamledit.Text(entry, "basic_auth", "password_file")) == path.Base(pager.ConnectPasswordFile)
+		file := yamledit.Text(entry, "basic_auth", "password_file")
+		if !path.IsAbs(file) {
+			file = path.Join(s.m.Path(path.Dir(s.prometheus.config)), file)
+		}
+		return yamledit.Text(entry, "basic_auth", "username") == secure.PagerUser && path.Clean(file) == s.m.Path(pager.ConnectPasswordFile)
 	})
 }
 
@@ -78,7 +81,8 @@ func (s *Stack) checkLogin() error {
 
 // loginAdvice says how to edit prometheus.yml so that Prometheus sends the login.
 func (s *Stack) loginAdvice() string {
-	return fmt.Sprintf("add `{static_configs: [{targets: [%q]}], %s}` to `alerting: alertmanagers:` there, in place of an entry with that target",
+	return fmt.Sprintf("add `{static_configs: [{targets: [%q]}], %s}` to `alerting: alertmanagers:` there, outside Quorate's blocks, "+
+		"in place of each entry for this port of this machine",
 		s.alertmanager.address, s.loginSetting())
 }
 
@@ -98,12 +102,11 @@ func (s *Stack) planLogin() (hash, password []engine.Change, err error) {
 		return nil, nil, err
 	}
 
-	hash, err = s.m.PlanFiles(machine.File{
-		Path: webConfigFile,
-		Data: []byte(webConfigStart + login.Hash + "\n"),
-		Mode: 0o644,
-		Text: "write " + webConfigFile + ", so that other users of this machine cannot silence alerts",
-	})
+	text := "write " + webConfigFile + ", so that other users of this machine cannot silence alerts"
+	if !s.alertmanager.hasOurLogin() {
+		text = "write " + webConfigFile + "; Alertmanager requires this login only if you start it with --web.config.file=" + webConfigFile
+	}
+	hash, err = s.m.PlanFiles(machine.File{Path: webConfigFile, Data: []byte(webConfigStart + login.Hash + "\n"), Mode: 0o644, Text: text})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -3,6 +3,7 @@ package stack_test
 import (
 	"fmt"
 	"os"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -24,6 +25,13 @@ func (d *debian) asRoot() client.Pager {
 	p := client.Direct("", "http://"+d.address(alertmanager))
 	p.PasswordFiles = map[string]string{d.address(alertmanager): d.Path(pager.ConnectPasswordFile)}
 	return p
+}
+
+func (d *debian) reload(unit string) {
+	d.t.Helper()
+	if err := d.onUnit("reload", unit); err != nil {
+		d.t.Fatal(err)
+	}
 }
 
 // wantMatchingLogin checks that Alertmanager requires the password that Prometheus sends.
@@ -121,12 +129,30 @@ func countItems(report check.Report, state check.State, text string) (n int) {
 	return n
 }
 
-func TestTheLoginForAnotherPortDoesNotCount(t *testing.T) {
-	d := newDebian(t)
+func TestALoginThatPrometheusWouldNotSendIsRefused(t *testing.T) {
+	for name, edit := range map[string]*strings.Replacer{
+		"another port":      strings.NewReplacer("      basic_auth:", "    - static_configs: [{targets: ['localhost:1']}]\n      basic_auth:"),
+		"another directory": strings.NewReplacer("prometheus/quorate-alertmanager.password", "quorate-alertmanager.password"),
+		"in a block":        strings.NewReplacer("  alertmanagers:\n", "  alertmanagers:\n    # BEGIN quorate\n", ".password}\n", ".password}\n    # END quorate\n"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDebian(t)
+			run := d.cluster("pve", 9921, topic)
+			d.connect(run)
+			d.write(prometheusYML, edit.Replace(d.read(prometheusYML)))
+			d.wantRefusal(run, "no alert would be sent")
+		})
+	}
+}
+
+func TestThePasswordFileCanBeRelative(t *testing.T) {
+	d := newDebian(t).withTools()
 	run := d.cluster("pve", 9921, topic)
 	d.connect(run)
-	d.edit(prometheusYML, "      basic_auth:", "    - static_configs: [{targets: ['localhost:1']}]\n      basic_auth:")
-	d.wantRefusal(run, "no alert would be sent")
+	d.edit(prometheusYML, d.Path(pager.ConnectPasswordFile), path.Base(pager.ConnectPasswordFile))
+	d.reload(prometheus)
+	d.connect(run)
+	d.wantValid()
 }
 
 func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
@@ -147,7 +173,14 @@ func TestAPrometheusThatHasLostTheLoginIsRefused(t *testing.T) {
 func TestANewAlertmanagerAcceptsTheAlertsOfAnOwnPrometheus(t *testing.T) {
 	d := newDebian(t)
 	d.installTheirs(prometheus, theirPrometheus)
-	wantText(t, d.connect(d.cluster("pve", 9921, topic)), "Alertmanager gets no login")
+	run := d.cluster("pve", 9921, topic)
+	wantText(t, d.connect(run), "Alertmanager gets no login")
+
+	// A login that is added later gets its password file, without which Prometheus would send nothing.
+	target := "['" + d.address(alertmanager) + "']\n"
+	d.edit(prometheusYML, target, target+"    basic_auth: {username: quorate-pager, password_file: "+d.Path(pager.ConnectPasswordFile)+"}\n")
+	d.reload(prometheus)
+	wantText(t, d.connect(run), "write "+pager.ConnectPasswordFile, "requires this login only if")
 	wantNoText(t, d.read("/etc/default/"+alertmanager), "--web.config.file")
 }
 

@@ -123,7 +123,7 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 	}
 	if slices.Contains(missing, s.alertmanager.debianName()) && s.alertmanager.flag("web.config.file") == "" {
 		changes = append(changes, machine.Note(s.alertmanager.unit, "each user of this machine can silence alerts: Alertmanager gets no login, because "+
-			s.prometheus.config+" has none for it. For a login, first "+s.loginAdvice()))
+			s.prometheus.config+" has none for it. For a login, answer no, "+s.loginAdvice()+", and run this command again"))
 	}
 	if missing != nil {
 		text := "install Debian's " + strings.Join(missing, " and ")
