@@ -20,6 +20,15 @@ func (p program) metrics(ctx context.Context) (collector.Facts, error) {
 	return families, nil
 }
 
+// PrometheusMetrics returns the metrics of Prometheus about itself.
+func (p Pager) PrometheusMetrics(ctx context.Context) (collector.Facts, error) {
+	prometheus, err := p.program("Prometheus", p.Prometheus, p.limits())
+	if err != nil {
+		return nil, err
+	}
+	return prometheus.metrics(ctx)
+}
+
 // AlertmanagerMetrics returns the metrics of Alertmanager about itself.
 func (p Pager) AlertmanagerMetrics(ctx context.Context) (collector.Facts, error) {
 	alertmanager, err := p.alertmanager(p.limits())

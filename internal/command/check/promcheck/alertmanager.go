@@ -57,7 +57,11 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 		d.loaded = s.loadedAlerts(external)
 	}
 
-	items = append(items, checkLogins(ctx, p, all)...)
+	logins := checkLogins(ctx, p, all)
+	items = append(items, logins...)
+	if logins == nil {
+		items = append(items, checkSending(ctx, p, all, d.show)...)
+	}
 	if p.Alertmanager != "" {
 		const mustListen = true // the user has given this address
 		return append(items, d.checkAlertmanager(ctx, p, mustListen)...)

@@ -27,8 +27,9 @@ func checkLogins(ctx context.Context, p client.Pager, all []*url.URL) (items []c
 			continue
 		}
 		if _, err := p.Status(ctx); client.HasStatus(err, http.StatusUnauthorized) {
-			items = append(items, failed(alertmanagerItem, address.Host+" needs a login, and Prometheus has none for it, so no alert is sent",
-				"add basic_auth to its entry in `alerting` of prometheus.yml, and reload Prometheus; `quorate connect` prints that of its own Alertmanager"))
+			items = append(items, failed(alertmanagerItem, address.Host+" needs a login, and Prometheus has none for it, so no alert is sent there",
+				"in `alerting` of prometheus.yml, add basic_auth to this entry, or delete it if another one has the login; then reload Prometheus. "+
+					"`quorate connect` prints the login of its own Alertmanager if the file lacks it"))
 		}
 	}
 	return items
@@ -36,5 +37,8 @@ func checkLogins(ctx context.Context, p client.Pager, all []*url.URL) (items []c
 
 func hasLogin(entry *yaml.Node) bool {
 	return slices.ContainsFunc([]string{"basic_auth", "authorization", "oauth2", "sigv4", "http_headers"},
-		func(key string) bool { return yamledit.Get(entry, key) != nil })
+		func(key string) bool {
+			value := yamledit.Get(entry, key)
+			return value != nil && len(value.Content) > 0 // Prometheus 2.53 shows `http_headers: null` in each entry
+		})
 }

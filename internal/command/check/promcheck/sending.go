@@ -1,0 +1,93 @@
+package promcheck
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+const (
+	sendingItem = "alerts of Prometheus"
+	// resendTime is how long Prometheus can take to send a firing alert again: its delay of a minute, and one interval of the rule.
+	resendTime = time.Minute + maxInterval + 15*time.Second
+)
+
+// sendCounts has the counters of Prometheus for one Alertmanager, since its start. Whether they count requests or alerts, and whether sent
+// includes the failed ones, depends on its version.
+type sendCounts struct{ sent, failed float64 }
+
+// checkSending finds each Alertmanager to which Prometheus fails to send its alerts, for example with a wrong password. An old failure
+// proves nothing, so after one, it waits for the next attempt.
+func checkSending(ctx context.Context, p client.Pager, all []*url.URL, show func(string)) (items []check.Item) {
+	before, err := readSendCounts(ctx, p)
+	if err != nil {
+		return []check.Item{untested(sendingItem, "its failures cannot be read: "+err.Error(), "allow access to /metrics of Prometheus")}
+	}
+	var suspects []string
+	for _, address := range all {
+		if before[address.Host].failed > 0 && !slices.Contains(suspects, address.Host) {
+			suspects = append(suspects, address.Host)
+		}
+	}
+	if suspects == nil {
+		return nil
+	}
+
+	after, err := awaitAttempts(ctx, p, suspects, before, show)
+	if err != nil {
+		return []check.Item{unknown(sendingItem, "some have failed, and the next attempt cannot be read: "+err.Error(), runAgain)}
+	}
+	const repair = "correct the address, TLS or login that the log of Prometheus names, and reload it"
+	for _, host := range suspects {
+		switch {
+		case after[host].failed > before[host].failed:
+			items = append(items, failed(sendingItem, "Prometheus fails to send them to "+host, repair))
+		case after[host] == before[host]:
+			found := "attempts to send them to " + host + " have failed since Prometheus started, and it sends none now"
+			items = append(items, warning(sendingItem, found, "unless the cause is gone, "+repair+"; a restart resets its counters"))
+		}
+	}
+	return items
+}
+
+// awaitAttempts returns the counters once they have changed for each of the hosts, or no attempt can be expected.
+func awaitAttempts(ctx context.Context, p client.Pager, hosts []string, before map[string]sendCounts, show func(string)) (
+	after map[string]sendCounts, err error,
+) {
+	poll := wait.Poll{What: "Prometheus", Limit: resendTime, Show: show}
+	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		firing, err := p.Query(ctx, `count(ALERTS{alertstate="firing"})`, time.Time{})
+		if err != nil {
+			return false, "", err
+		}
+		after, err = readSendCounts(ctx, p)
+		isUnchanged := func(host string) bool { return after[host] == before[host] }
+		return len(firing) == 0 || !slices.ContainsFunc(hosts, isUnchanged), "its next attempt to send alerts, because one has failed", err
+	})
+	if errors.Is(err, wait.ErrTimeout) { // alert_relabel_configs can drop all alerts
+		return after, nil
+	}
+	return after, err
+}
+
+// readSendCounts returns the counters by HOST:PORT.
+func readSendCounts(ctx context.Context, p client.Pager) (map[string]sendCounts, error) {
+	metrics, err := p.PrometheusMetrics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	sent := metrics.By("prometheus_notifications_sent_total", "alertmanager")
+	counts := map[string]sendCounts{}
+	for address, failed := range metrics.By("prometheus_notifications_errors_total", "alertmanager") {
+		if u, err := url.Parse(address); err == nil {
+			counts[u.Host] = sendCounts{sent[address], failed}
+		}
+	}
+	return counts, nil
+}
