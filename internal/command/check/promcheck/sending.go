@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/wait"
@@ -62,13 +64,15 @@ func awaitAttempts(ctx context.Context, p client.Pager, hosts []string, before m
 ) {
 	poll := wait.Poll{What: "Prometheus", Limit: resendTime, Show: show}
 	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		firing, err := p.Query(ctx, `count(ALERTS{alertstate="firing"})`, time.Time{})
+		rules, err := p.AlertRules(ctx) // after a start, the series ALERTS comes later than the first attempt
 		if err != nil {
 			return false, "", err
 		}
 		after, err = readSendCounts(ctx, p)
 		isUnchanged := func(host string) bool { return after[host] == before[host] }
-		return len(firing) == 0 || !slices.ContainsFunc(hosts, isUnchanged), "its next attempt to send alerts, because one has failed", err
+		isFiring := func(r v1.AlertingRule) bool { return r.State == string(v1.AlertStateFiring) }
+		isComing := slices.ContainsFunc(rules, isFiring) && slices.ContainsFunc(hosts, isUnchanged)
+		return !isComing, "its next attempt to send alerts, because one has failed", err
 	})
 	if errors.Is(err, wait.ErrTimeout) { // alert_relabel_configs can drop all alerts
 		return after, nil

@@ -52,12 +52,7 @@ func TestTheCheckSeesWhatAlertmanagerRejects(t *testing.T) {
 
 	config("")
 	s.post(address+"/-/reload", "")
-	poll.Eventually(t, func() error {
-		if len(must(p.Query(t.Context(), "ALERTS", time.Time{}))) > 0 {
-			return errors.New("the alerts still fire")
-		}
-		return nil
-	})
+	poll.Wait(func() bool { return len(run()) > 0 }) // the last alerts can still be on their way
 	expect(t, run(), "warning alerts of Prometheus: .*it sends none now")
 }
 
