@@ -105,10 +105,13 @@ func (p Pager) Alertmanagers(ctx context.Context) ([]*url.URL, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the address of an Alertmanager: %w", withoutURL(err))
 		}
-		all = append(all, address.JoinPath("../../..")) // removes the path api/v2/alerts from the end
+		all = append(all, AlertmanagerBase(address))
 	}
 	return all, nil
 }
+
+// AlertmanagerBase returns the URL to which Prometheus sends alerts without the api/v2/alerts at its end.
+func AlertmanagerBase(alerts *url.URL) *url.URL { return alerts.JoinPath("../../..") }
 
 // WithoutLogin returns an address without its user and password, or "" if it is not a URL.
 func WithoutLogin(address string) string { return pageURL(address, "") }

@@ -33,8 +33,8 @@ func checkSending(ctx context.Context, p client.Pager, all []*url.URL, show func
 	}
 	var suspects []string
 	for _, address := range all {
-		if before[address.Host].failed > 0 && !slices.Contains(suspects, address.Host) {
-			suspects = append(suspects, address.Host)
+		if key := address.String(); before[key].failed > 0 && !slices.Contains(suspects, key) {
+			suspects = append(suspects, key)
 		}
 	}
 	if suspects == nil {
@@ -45,21 +45,33 @@ func checkSending(ctx context.Context, p client.Pager, all []*url.URL, show func
 	if err != nil {
 		return []check.Item{unknown(sendingItem, "some have failed, and the next attempt cannot be read: "+err.Error(), runAgain)}
 	}
-	const repair = "correct the address, TLS or login that the log of Prometheus names, and reload it"
-	for _, host := range suspects {
-		switch {
-		case after[host].failed > before[host].failed:
-			items = append(items, failed(sendingItem, "Prometheus fails to send them to "+host, repair))
-		case after[host] == before[host]:
-			found := "attempts to send them to " + host + " have failed since Prometheus started, and it sends none now"
-			items = append(items, warning(sendingItem, found, "unless the cause is gone, "+repair+"; a restart resets its counters"))
-		}
+	for _, address := range suspects {
+		items = append(items, judgeSending(address, before[address], after[address])...)
 	}
 	return items
 }
 
-// awaitAttempts returns the counters once they have changed for each of the hosts, or no attempt can be expected.
-func awaitAttempts(ctx context.Context, p client.Pager, hosts []string, before map[string]sendCounts, show func(string)) (
+// judgeSending compares the counters of an Alertmanager before and after the wait. It returns nothing if an attempt has succeeded.
+func judgeSending(address string, before, after sendCounts) []check.Item {
+	const repair = "correct the address, TLS or login that the log of Prometheus names, and reload it"
+	const unlessGone = "unless the cause is gone, " + repair + "; a restart of Prometheus resets its counters"
+	earlier := " attempts to send them to " + address + " have failed since Prometheus started, and no firing alert has tested that again"
+
+	switch {
+	case after.failed > before.failed:
+		return []check.Item{failed(sendingItem, "Prometheus fails to send them to "+address, repair)}
+	case after.failed < before.failed:
+		return []check.Item{unknown(sendingItem, "some have failed, and Prometheus has reset its counters during the check", runAgain)}
+	case after.sent > before.sent:
+		return nil
+	case after.failed > after.sent/2:
+		return []check.Item{warning(sendingItem, "most"+earlier, unlessGone)}
+	}
+	return []check.Item{untested(sendingItem, "some"+earlier, unlessGone)}
+}
+
+// awaitAttempts returns the counters once they have changed for each of the addresses, or no attempt can be expected.
+func awaitAttempts(ctx context.Context, p client.Pager, addresses []string, before map[string]sendCounts, show func(string)) (
 	after map[string]sendCounts, err error,
 ) {
 	poll := wait.Poll{What: "Prometheus", Limit: resendTime, Show: show}
@@ -69,9 +81,9 @@ func awaitAttempts(ctx context.Context, p client.Pager, hosts []string, before m
 			return false, "", err
 		}
 		after, err = readSendCounts(ctx, p)
-		isUnchanged := func(host string) bool { return after[host] == before[host] }
+		isUnchanged := func(address string) bool { return after[address] == before[address] }
 		isFiring := func(r v1.AlertingRule) bool { return r.State == string(v1.AlertStateFiring) }
-		isComing := slices.ContainsFunc(rules, isFiring) && slices.ContainsFunc(hosts, isUnchanged)
+		isComing := slices.ContainsFunc(rules, isFiring) && slices.ContainsFunc(addresses, isUnchanged)
 		return !isComing, "its next attempt to send alerts, because one has failed", err
 	})
 	if errors.Is(err, wait.ErrTimeout) { // alert_relabel_configs can drop all alerts
@@ -80,7 +92,7 @@ func awaitAttempts(ctx context.Context, p client.Pager, hosts []string, before m
 	return after, err
 }
 
-// readSendCounts returns the counters by HOST:PORT.
+// readSendCounts returns the counters by the base URL of each Alertmanager. Prometheus 2.42 keeps those of URLs that it no longer uses.
 func readSendCounts(ctx context.Context, p client.Pager) (map[string]sendCounts, error) {
 	metrics, err := p.PrometheusMetrics(ctx)
 	if err != nil {
@@ -90,7 +102,7 @@ func readSendCounts(ctx context.Context, p client.Pager) (map[string]sendCounts,
 	counts := map[string]sendCounts{}
 	for address, failed := range metrics.By("prometheus_notifications_errors_total", "alertmanager") {
 		if u, err := url.Parse(address); err == nil {
-			counts[u.Host] = sendCounts{sent[address], failed}
+			counts[client.AlertmanagerBase(u).String()] = sendCounts{sent[address], failed}
 		}
 	}
 	return counts, nil

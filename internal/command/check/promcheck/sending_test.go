@@ -26,34 +26,59 @@ func TestTheCheckSeesWhatAlertmanagerRejects(t *testing.T) {
 		}
 	})
 	s.write("rules.yaml", "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: vector(1)}, {alert: B, expr: vector(1)}]}]")
-	config := func(ruleFile string) string {
-		return s.write("prometheus.yml", fmt.Sprintf("rule_files: [%s]\nalerting: {alertmanagers: [{static_configs: [{targets: [%q]}], "+
-			"basic_auth: {username: me, password: wrong}}]}\n", ruleFile, alertmanager))
+	config := func(scheme string) string {
+		return s.write("prometheus.yml", fmt.Sprintf("rule_files: [rules.yaml]\nalerting: {alertmanagers: [{static_configs: [{targets: [%q]}], "+
+			"scheme: %s, basic_auth: {username: me, password: wrong}}]}\n", alertmanager, scheme))
 	}
 	address := testkit.Address(t)
-	s.daemon(address, "prometheus", "--config.file="+config("rules.yaml"), "--storage.tsdb.path="+s.dir+"/data",
+	s.daemon(address, "prometheus", "--config.file="+config("http"), "--storage.tsdb.path="+s.dir+"/data",
 		"--rules.alert.resend-delay=1s", "--web.enable-lifecycle")
 
 	p := client.Direct(address, "")
 	p.Timeout = time.Minute
 	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: time.Minute}
-	run := func() []check.Item { return checkSending(t.Context(), p, []*url.URL{{Host: alertmanager}}, nil) }
-	poll.Eventually(t, func() error {
-		if must(readSendCounts(t.Context(), p))[alertmanager].failed == 0 {
-			return errors.New("no attempt has failed yet")
-		}
-		return nil
-	})
-	expect(t, snapshot{}.checkAlertmanagers(t.Context(), p, deliveryCheck{})[:1], "failed alerts of Prometheus: .*fails to send them to "+alertmanager)
+	run := func() []check.Item { return checkSending(t.Context(), p, must(p.Alertmanagers(t.Context())), nil) }
+	awaitFailure := func(base string) {
+		poll.Eventually(t, func() error {
+			if must(readSendCounts(t.Context(), p))[base].failed == 0 {
+				return errors.New("no attempt has failed yet for " + base)
+			}
+			return nil
+		})
+	}
+
+	awaitFailure("http://" + alertmanager + "/")
+	expect(t, snapshot{}.checkAlertmanagers(t.Context(), p, deliveryCheck{})[:1], "failed alerts of Prometheus: .*fails to send them to http://"+alertmanager)
 
 	accepts.Store(true)
 	poll.Wait(hasAccepted.Load) // by then, Prometheus has counted the last rejection
 	expect(t, run())
 
-	config("")
+	config("https")
 	s.post(address+"/-/reload", "")
-	poll.Wait(func() bool { return len(run()) > 0 }) // the last alerts can still be on their way
-	expect(t, run(), "warning alerts of Prometheus: .*it sends none now")
+	awaitFailure("https://" + alertmanager + "/")
+	expect(t, run(), "failed alerts of Prometheus: .*fails to send them to https://"+alertmanager)
+}
+
+func TestOldFailuresWithoutANewAttempt(t *testing.T) {
+	judge := func(before, after sendCounts) []check.Item { return judgeSending("URL", before, after) }
+	expect(t, judge(sendCounts{sent: 3, failed: 3}, sendCounts{sent: 3, failed: 3}), "warning alerts of Prometheus: most attempts")
+	expect(t, judge(sendCounts{sent: 90, failed: 3}, sendCounts{sent: 90, failed: 3}), "untested alerts of Prometheus: some attempts")
+	expect(t, judge(sendCounts{sent: 3, failed: 3}, sendCounts{sent: 9}), "unknown alerts of Prometheus: .*has reset its counters")
+}
+
+func TestTheCheckWaitsForNoAttemptIfNothingFires(t *testing.T) {
+	s := &site{T: t}
+	prometheus := s.serve(false, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/metrics" {
+			fmt.Fprintln(w, `prometheus_notifications_errors_total{alertmanager="http://am/api/v2/alerts"} 1`)
+			return
+		}
+		fmt.Fprint(w, `{"status": "success", "data": {"groups": []}}`)
+	})
+	waits := func(line string) { t.Fatal(line) }
+	items := checkSending(t.Context(), client.Direct(prometheus, ""), []*url.URL{{Scheme: "http", Host: "am", Path: "/"}}, waits)
+	expect(t, items, "warning alerts of Prometheus: most attempts")
 }
 
 func TestAnEmptySettingIsNoLogin(t *testing.T) {
