@@ -57,14 +57,18 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 		d.loaded = s.loadedAlerts(external)
 	}
 
-	logins := checkLogins(ctx, p, all)
-	items = append(items, logins...)
-	if logins == nil {
-		items = append(items, checkSending(ctx, p, all, d.show)...)
+	found := append(checkLogins(ctx, p, all), d.checkEach(ctx, p, all)...)
+	if slices.ContainsFunc(found, func(i check.Item) bool { return i.Name == alertmanagerItem && i.State == check.Failed }) {
+		return append(items, found...) // checkSending could wait for minutes, and would only repeat that
 	}
+	return slices.Concat(items, checkSending(ctx, p, all, d.show), found)
+}
+
+// checkEach checks p.Alertmanager, or without one, all.
+func (d deliveryCheck) checkEach(ctx context.Context, p client.Pager, all []*url.URL) (items []check.Item) {
 	if p.Alertmanager != "" {
 		const mustListen = true // the user has given this address
-		return append(items, d.checkAlertmanager(ctx, p, mustListen)...)
+		return d.checkAlertmanager(ctx, p, mustListen)
 	}
 
 	for _, address := range all {

@@ -67,18 +67,24 @@ func TestOldFailuresWithoutANewAttempt(t *testing.T) {
 	expect(t, judge(sendCounts{sent: 3, failed: 3}, sendCounts{sent: 9}), "unknown alerts of Prometheus: .*has reset its counters")
 }
 
-func TestTheCheckWaitsForNoAttemptIfNothingFires(t *testing.T) {
+func TestTheCheckWaitsOnlyIfThatCanTellMore(t *testing.T) {
 	s := &site{T: t}
-	prometheus := s.serve(false, func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/metrics" {
-			fmt.Fprintln(w, `prometheus_notifications_errors_total{alertmanager="http://am/api/v2/alerts"} 1`)
-			return
-		}
-		fmt.Fprint(w, `{"status": "success", "data": {"groups": []}}`)
-	})
-	waits := func(line string) { t.Fatal(line) }
-	items := checkSending(t.Context(), client.Direct(prometheus, ""), []*url.URL{{Scheme: "http", Host: "am", Path: "/"}}, waits)
-	expect(t, items, "warning alerts of Prometheus: most attempts")
+	run := func(alertmanager, state string) []check.Item {
+		prometheus := s.serve(false, func(w http.ResponseWriter, r *http.Request) {
+			alerts := "http://" + alertmanager + "/api/v2/alerts"
+			if r.URL.Path == "/metrics" {
+				fmt.Fprintf(w, "prometheus_notifications_errors_total{alertmanager=%q} 1\n", alerts)
+				return
+			}
+			fmt.Fprintf(w, `{"status": "success", "data": {"activeAlertmanagers": [{"url": %q}],
+				"groups": [{"rules": [{"type": "alerting", "state": %q}]}]}}`, alerts, state)
+		})
+		waits := func(line string) { t.Fatal(line) }
+		return snapshot{}.checkAlertmanagers(t.Context(), client.Direct(prometheus, ""), deliveryCheck{show: waits})
+	}
+
+	expect(t, run(s.serve(false, needsLogin), "inactive"), "warning alerts of Prometheus: most attempts", "unknown Alertmanager: .*needs a login")
+	expect(t, run(testkit.Address(t), "firing"), "failed Alertmanager: .*refuses the connection")
 }
 
 func TestAnEmptySettingIsNoLogin(t *testing.T) {
