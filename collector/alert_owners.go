@@ -39,7 +39,7 @@ type faultOwner struct {
 }
 
 // observe takes the guests of a scrape. Without them or without quorum, a rule keeps its alert, so no labels expire.
-func (o *Owners) observe(now time.Time, f Facts) {
+func (o *Owners) observe(now time.Time, f MetricSet) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 

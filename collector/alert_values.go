@@ -45,7 +45,7 @@ type AlertScrape struct {
 }
 
 // NewAlertScrape reads the guests and nodes in the whole metrics of a scrape, which a Reduction may then remove.
-func NewAlertScrape(now time.Time, f Facts, settings normal.Settings, owners *Owners) AlertScrape {
+func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners *Owners) AlertScrape {
 	a := AlertScrape{now: now, settings: settings, owners: owners, spares: f.By(spareNodeOff.Name, "node")}
 	for s := range f.Each(ownNode.Name) {
 		a.self = s.Label("node")
@@ -68,7 +68,7 @@ type alertSeries struct {
 }
 
 // AddTo adds to m the series that the core reads, for the metrics in f.
-func (a AlertScrape) AddTo(m *Metrics, f Facts) {
+func (a AlertScrape) AddTo(m *Metrics, f MetricSet) {
 	all := map[string]alertSeries{}
 	for _, in := range alertInputs() {
 		for s, v := range f.Each(in.metric) {
@@ -200,7 +200,7 @@ func flapsTooSeldom(settings normal.Settings, failures float64) bool {
 }
 
 // omitRareFlaps does for the verdict what flapsTooSeldom does for the alert.
-func omitRareFlaps(state cluster.State, f Facts) {
+func omitRareFlaps(state cluster.State, f MetricSet) {
 	if !state.Ceph.Runs() {
 		return
 	}
@@ -260,7 +260,7 @@ func (a AlertScrape) addExcusesForPrometheus(m *Metrics) {
 }
 
 // settings returns those of the alerts file, for the cluster that the exporter has read last.
-func (e *Exporter) settings(f Facts) (s normal.Settings) {
+func (e *Exporter) settings(f MetricSet) (s normal.Settings) {
 	if e.sources.Normal == nil {
 		return s
 	}
@@ -277,7 +277,7 @@ func (e *Exporter) settings(f Facts) (s normal.Settings) {
 
 // addSpareNodes adds the spare nodes that are off, and logs the entries of the alerts file that match nothing. It returns the state
 // with what the tracker knows about these nodes.
-func (s *Scrape) addSpareNodes(m *Metrics, f Facts, state cluster.State) cluster.State {
+func (s *Scrape) addSpareNodes(m *Metrics, f MetricSet, state cluster.State) cluster.State {
 	if state.Normal.Alerts == nil && state.Normal.SpareNodes == nil {
 		return state
 	}
@@ -294,7 +294,7 @@ func (s *Scrape) addSpareNodes(m *Metrics, f Facts, state cluster.State) cluster
 }
 
 // withDisks adds to a state for the metrics what only the list of excuses needs.
-func (s *Scrape) withDisks(f Facts, state cluster.State) cluster.State {
+func (s *Scrape) withDisks(f MetricSet, state cluster.State) cluster.State {
 	if remote := s.metrics.remote; remote != nil {
 		state.Disks = f.reportedDisks()
 		state.UnknownDisks = remote.unknownDisks

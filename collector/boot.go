@@ -63,7 +63,7 @@ func BootSpec() Spec {
 }
 
 // ClusterBoots returns the boot of the exporter's node, if it is known.
-func (f Facts) ClusterBoots() (all []cluster.Boot) {
+func (f MetricSet) ClusterBoots() (all []cluster.Boot) {
 	for b, at := range f.Each(bootTime.Name) {
 		why := bootreason.SummaryOf(b.Label("reason"), b.Label("before"), b.Label("journal"))
 		all = append(all, cluster.Boot{Node: b.Label("node"), At: time.Unix(int64(at), 0), Why: why})
@@ -73,7 +73,7 @@ func (f Facts) ClusterBoots() (all []cluster.Boot) {
 
 // ClusterGuestFailures returns the guests of the exporter's node whose start has failed, or that were killed for lack of memory. A guest is
 // left out if a task has started it after that failure.
-func (f Facts) ClusterGuestFailures() (all []cluster.GuestFailure) {
+func (f MetricSet) ClusterGuestFailures() (all []cluster.GuestFailure) {
 	started := f.By(guestStarted.Name, "id")
 	add := func(s Series, at float64, cause string) {
 		if at >= started[s.Label("id")] {

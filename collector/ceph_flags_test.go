@@ -32,7 +32,7 @@ func TestTheForecastOfTheExporterHasAllOSDFlags(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := NewFacts(families).ClusterState(time.Unix(0, 0))
+	s := NewMetricSet(families).ClusterState(time.Unix(0, 0))
 	if got := strings.Join(s.Ceph.Flags, " "); got != "nonew nosnaptrim" || len(s.Ceph.GroupFlags) != 3 || s.Ceph.GroupFlagsUnread {
 		t.Errorf("flags: %q and %+v", got, s.Ceph.GroupFlags)
 	}

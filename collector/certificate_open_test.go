@@ -24,7 +24,7 @@ func TestAnOpenExporterHasAMetricAndARisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		facts := NewFacts(families)
+		facts := NewMetricSet(families)
 		if got, has := facts.By(exporterOpen.Name, "node")[tt.node]; !has || got != boolean(tt.sources.IsOpen) {
 			t.Errorf("%s: the metric is %v; it exists: %t", name, got, has)
 		}

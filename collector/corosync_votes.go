@@ -39,7 +39,7 @@ var corosyncForecast = newFields(nil, []field[corosync.Snapshot]{
 		"1 if the failure of one member or of the quorum device can end the quorum. Absent without quorum."},
 })
 
-// addQuorumForecast adds whether one more failure can end the quorum. It also adds the settings that Facts.votes needs to compute the
+// addQuorumForecast adds whether one more failure can end the quorum. It also adds the settings that MetricSet.votes needs to compute the
 // quorum after the loss of a node.
 func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 	corosyncForecast.add(m, s)
@@ -56,7 +56,7 @@ func (m *Metrics) addQuorumForecast(s corosync.Snapshot) {
 
 // votes rebuilds corosync's votes and quorum settings from the metrics. members says which nodes are in the ring. The result is nil if
 // corosync was not read.
-func (f Facts) votes(members map[string]bool) *votequorum.Votes {
+func (f MetricSet) votes(members map[string]bool) *votequorum.Votes {
 	expected, known := f.One(metricname.CorosyncExpectedVotes)
 	if !known {
 		return nil

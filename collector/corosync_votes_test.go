@@ -9,7 +9,7 @@ import (
 )
 
 // factsOf returns the samples that were added.
-func factsOf(m *Metrics) Facts { return m.build(demand{}) }
+func factsOf(m *Metrics) MetricSet { return m.build(demand{}) }
 
 // The page has only the metrics. The votes of a snapshot are those that are compared with real corosync.
 func TestMetricsHaveAllThatTheForecastOfQuorumNeeds(t *testing.T) {

@@ -8,8 +8,8 @@
 //
 //	ceph.go, ha.go, ...       a collector; further parts begin with its name, as in ceph_osd.go
 //	remote*.go                what the collectors add with only a token
-//	state_*.go                read gathered metrics back, as Facts and as a cluster.State
-//	faults*.go, judge*.go     derive metrics from these: the faults, and the series that alerts/core.yaml reads
+//	state_*.go                read gathered metrics back, as a cluster.State
+//	faults*.go, core_metrics*.go     derive metrics from these: the faults, and the series that alerts/core.yaml reads
 //	scrape_*.go               run a scrape, and hold and reduce its metrics
 //	last_answer.go            what an exporter with only a token knew when a node last answered
 //	collector.go              lists the collectors and their sources
@@ -31,15 +31,15 @@
 // Reduction then removes the series that Prometheus does not need from this node. Scrape.State returns the state itself, and
 // Exporter.RecentState that of the last scrape, for the status page.
 //
-// The goroutines of a scrape end before Exporter.Scrape returns. The only background work is PVEFacts.Run, which the caller starts.
+// The goroutines of a scrape end before Exporter.Scrape returns. The only background work is CachedAnswers.Run, which the caller starts.
 //
 // # Words
 //
 //   - A source is a daemon, a file or a device from which a collector gets its data.
-//   - Facts are gathered metrics, for lookup by name. PVEFacts are something else: cached answers of the API that seldom change.
+//   - A MetricSet has gathered metrics, for lookup by name.
 //   - Copies are the cluster-wide metrics, which are the same on each node. A Reduction lets only a few nodes export them.
 //   - The forecast says whether the cluster can tolerate the loss of a node, and where its HA guests would restart.
 //   - The fault tracker (package faults) remembers what one scrape cannot show, such as when a node left and which guests ran on it.
 //   - The pager is the Prometheus, Alertmanager and relay that Quorate installs on some nodes. The relay sends the notifications.
-//   - State.Reader is the name of the node on which this exporter runs.
+//   - State.SourceNode is the name of the node on which this exporter runs.
 package collector

@@ -25,7 +25,7 @@ func (s *Scrape) addAffectedGuests(m *Metrics, state cluster.State) {
 	for _, g := range verdict.GuestsOnSilentCeph(state) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "monitors")
 	}
-	for _, g := range verdict.GuestsBeforeReset(state, state.Reader) {
+	for _, g := range verdict.GuestsBeforeReset(state, state.SourceNode) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset")
 	}
 }

@@ -23,7 +23,7 @@ func TestANodeWithoutQuorumReportsItsGuestsThatHang(t *testing.T) {
 
 	inCeph := pve.Guest{Kind: "qemu", VMID: 100, Node: "pve1", Status: "running"}
 	local := pve.Guest{Kind: "qemu", VMID: 101, Node: "pve1", Status: "running"}
-	state := cluster.State{Reader: "pve1", Quorate: new(true), Guests: []pve.Guest{inCeph, local}, Failover: &pve.Failover{}}
+	state := cluster.State{SourceNode: "pve1", Quorate: new(true), Guests: []pve.Guest{inCeph, local}, Failover: &pve.Failover{}}
 	state.Failover.DisksOn = map[pve.GuestID][]string{inCeph.ID(): {"rbd"}, local.ID(): {"local"}}
 	scrape := &Scrape{exporter: &Exporter{}}
 	assembled, _ := scrape.assembleState(facts, time.Time{}, forMetrics)

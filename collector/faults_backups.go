@@ -15,7 +15,7 @@ var guestBackupOverdue = NewGauge("quorate_guest_backup_overdue",
 
 // addOverdueBackups judges the backups of the guests of the nodes that this exporter watches.
 func (s *Scrape) addOverdueBackups(m *Metrics, state cluster.State) {
-	byNode := map[string]map[jobKey]watch.Judgement{}
+	byNode := map[string]map[jobKey]watch.JobHealth{}
 	var nodes []string
 	if state.HasQuorum() && state.Guests != nil {
 		nodes = state.NodeNames()
@@ -35,7 +35,7 @@ func (s *Scrape) addOverdueBackups(m *Metrics, state cluster.State) {
 func (s *Scrape) guestSchedules(state cluster.State) map[string][]watch.GuestSchedule {
 	byNode := map[string][]watch.GuestSchedule{}
 	if own := s.metrics.schedules; own != nil {
-		byNode[state.Reader] = *own
+		byNode[state.SourceNode] = *own
 	}
 
 	if remote := s.metrics.remote; remote != nil && remote.schedules != nil {
@@ -74,8 +74,8 @@ func (s *Scrape) backupEvidence(node string, state cluster.State) (watch.BackupE
 
 // forRunningGuests leaves a missing backup undecided unless its guest runs on the node. A template or a guest that is off does not change,
 // but it can be off only for the reboot of its node.
-func forRunningGuests(judgements map[watch.StoredGuest]watch.Judgement, state cluster.State, node string) map[jobKey]watch.Judgement {
-	all := make(map[jobKey]watch.Judgement, len(judgements))
+func forRunningGuests(judgements map[watch.StoredGuest]watch.JobHealth, state cluster.State, node string) map[jobKey]watch.JobHealth {
+	all := make(map[jobKey]watch.JobHealth, len(judgements))
 	for stored, judgement := range judgements {
 		if judgement != watch.Works {
 			if g, _ := state.GuestByID(stored.ID); g.Node != node || !g.IsOn() {
@@ -88,7 +88,7 @@ func forRunningGuests(judgements map[watch.StoredGuest]watch.Judgement, state cl
 }
 
 // overdueBackups returns the backups that quorate_guest_backup_overdue reports.
-func (f Facts) overdueBackups() (all []cluster.OverdueBackup) {
+func (f MetricSet) overdueBackups() (all []cluster.OverdueBackup) {
 	for s, isOverdue := range f.Each(guestBackupOverdue.Name) {
 		if id, ok := pve.ParseGuestID(s.Label("id")); ok && isOverdue == 1 {
 			all = append(all, cluster.OverdueBackup{Guest: id, Storage: s.Label("storage")})

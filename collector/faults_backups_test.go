@@ -20,8 +20,8 @@ func TestOnlyAGuestThatRunsOnTheNodeHasAnOverdueBackup(t *testing.T) {
 		{VMID: 104, Kind: pve.KindVM, Node: "pve2", Status: pve.StatusRunning},
 	})
 
-	judgements := map[watch.StoredGuest]watch.Judgement{}
-	want := map[jobKey]watch.Judgement{}
+	judgements := map[watch.StoredGuest]watch.JobHealth{}
+	want := map[jobKey]watch.JobHealth{}
 	for _, id := range []string{"qemu/100", "qemu/101", "qemu/102", "qemu/103", "qemu/104", "qemu/105"} {
 		judgements[watch.StoredGuest{ID: id, Storage: "pbs"}] = watch.Fails
 		want[jobKey{id: id, storage: "pbs"}] = watch.Undecided

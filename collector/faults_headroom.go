@@ -74,7 +74,7 @@ func (m *Metrics) addGuestsNotBackedUp(state cluster.State) {
 }
 
 // ClusterHeadroom returns the facts of the early warnings that the metrics have.
-func (f Facts) ClusterHeadroom() cluster.Headroom {
+func (f MetricSet) ClusterHeadroom() cluster.Headroom {
 	h := cluster.Headroom{ZFSCache: map[string]int64{}, CertificateEnds: map[string]time.Time{}, CAEndsFirst: map[string]bool{}}
 	for s, bytes := range f.Each(zfsCache.Name) {
 		h.ZFSCache[s.Label("node")] = int64(bytes)

@@ -11,10 +11,10 @@ import (
 // twoFullContainers returns the state of the exporter on pve1. Each of two nodes has a full container without a backup job.
 func twoFullContainers() cluster.State {
 	s := cluster.State{
-		Reader:   "pve1",
-		Quorate:  new(true),
-		Nodes:    []cluster.Node{{Name: "pve1", Online: true, Memory: 100, MemoryUsed: 95}, {Name: "pve2", Online: true, Memory: 100, MemoryUsed: 95}},
-		Headroom: cluster.Headroom{ZFSCache: map[string]int64{"pve1": 20}, WithoutBackupJob: map[int]bool{200: true, 201: true}},
+		SourceNode: "pve1",
+		Quorate:    new(true),
+		Nodes:      []cluster.Node{{Name: "pve1", Online: true, Memory: 100, MemoryUsed: 95}, {Name: "pve2", Online: true, Memory: 100, MemoryUsed: 95}},
+		Headroom:   cluster.Headroom{ZFSCache: map[string]int64{"pve1": 20}, WithoutBackupJob: map[int]bool{200: true, 201: true}},
 	}
 	s.SetGuests([]pve.Guest{
 		{VMID: 200, Kind: pve.KindContainer, Node: "pve1", Status: pve.StatusRunning, Memory: 100, MemoryUsed: 99},

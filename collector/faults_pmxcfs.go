@@ -9,7 +9,7 @@ import (
 
 // addPmxcfsFaults adds the nodes whose pmxcfs does not work. self is the name of this node, or "". Only that node can get the value 0,
 // because a pmxcfs that hangs stays online for the other nodes.
-func (m *Metrics) addPmxcfsFaults(f Facts, nodes []cluster.Node, self string) {
+func (m *Metrics) addPmxcfsFaults(f MetricSet, nodes []cluster.Node, self string) {
 	down := map[string]bool{}
 	if up, isRead := f.By(metricname.SourceUp, "source")["pmxcfs"]; isRead && self != "" {
 		down[self] = up != 1

@@ -43,7 +43,7 @@ pve_up{id="node/pve2"} %d
 		if err != nil {
 			t.Fatal(err)
 		}
-		facts := NewFacts(slices.Collect(maps.Values(families)))
+		facts := NewMetricSet(slices.Collect(maps.Values(families)))
 		state := facts.ClusterState(time.Now())
 
 		var m Metrics

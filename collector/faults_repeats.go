@@ -36,14 +36,14 @@ func (m *Metrics) addFailures(all []faults.FailureSeries, node string) {
 // ownName returns the name of this node, or "" on a machine outside of the cluster. If the state lacks the name, as on a machine with corosync
 // but without Proxmox VE, it comes from the last read of corosync.
 func (s *Scrape) ownName(state cluster.State) string {
-	if r := s.exporter.ring.Load(); state.Reader == "" && r != nil {
+	if r := s.exporter.ring.Load(); state.SourceNode == "" && r != nil {
 		return r.self
 	}
-	return state.Reader
+	return state.SourceNode
 }
 
 // observeParts passes the state of this node's network ports and daemons to the fault tracker, which counts their repeated failures.
-func (s *Scrape) observeParts(f Facts, state cluster.State) {
+func (s *Scrape) observeParts(f MetricSet, state cluster.State) {
 	node := s.ownName(state)
 	if node == "" {
 		return
@@ -60,7 +60,7 @@ func (s *Scrape) observeParts(f Facts, state cluster.State) {
 	s.exporter.sources.Faults.ObserveParts(state.At, states, logs)
 }
 
-func (f Facts) portStates() (all []faults.PartState) {
+func (f MetricSet) portStates() (all []faults.PartState) {
 	changes := f.By(portCarrierChanges.Name, "device")
 	direct := f.By(portDirect.Name, "device")
 	networks := f.ClusterNetworks()
@@ -90,7 +90,7 @@ func (f Facts) portStates() (all []faults.PartState) {
 	return all
 }
 
-func (f Facts) corosyncStates() (all []faults.PartState) {
+func (f MetricSet) corosyncStates() (all []faults.PartState) {
 	add := func(name string, up bool) {
 		all = append(all, faults.PartState{Part: faults.Part{Kind: faults.Service, Name: name}, Up: up})
 	}
@@ -106,7 +106,7 @@ func (f Facts) corosyncStates() (all []faults.PartState) {
 }
 
 // cephStates returns the state of the OSDs, the monitor and the manager of a node. upFrom has the epoch in which each OSD last came up.
-func (f Facts) cephStates(node string, upFrom map[string]float64) (all []faults.PartState) {
+func (f MetricSet) cephStates(node string, upFrom map[string]float64) (all []faults.PartState) {
 	add := func(name string, up bool) {
 		all = append(all, faults.PartState{Part: faults.Part{Kind: faults.CephDaemon, Name: name}, Up: up, Changes: upFrom[name]})
 	}

@@ -23,14 +23,14 @@ func (s *Scrape) addFailedReplications(m *Metrics, state cluster.State) {
 	}
 
 	maxFailures, _ := state.Normal.Threshold(string(cluster.ReplicationFailed), normal.Object{})
-	byNode := map[string]map[jobKey]watch.Judgement{}
+	byNode := map[string]map[jobKey]watch.JobHealth{}
 	for node, jobs := range s.metrics.replications {
 		nodeTime := state.At
 		if remote := s.metrics.remote; remote != nil {
 			nodeTime = nodeTime.Add(remote.Nodes[node].ClockAhead)
 		}
 
-		byNode[node] = map[jobKey]watch.Judgement{}
+		byNode[node] = map[jobKey]watch.JobHealth{}
 		for id, judgement := range watch.JudgeReplications(jobs, nodes, nodeTime, maxFailures) {
 			byNode[node][jobKey{id: id}] = judgement
 		}
@@ -42,7 +42,7 @@ func (s *Scrape) addFailedReplications(m *Metrics, state cluster.State) {
 }
 
 // failedReplications returns the jobs that quorate_replication_failed reports.
-func (f Facts) failedReplications() (all []cluster.FailedReplication) {
+func (f MetricSet) failedReplications() (all []cluster.FailedReplication) {
 	fails := f.By(replicationFailed.Name, "id")
 	failures := f.By(metricname.PVEReplicationFailedSyncs, "id")
 	synced := f.By(metricname.PVEReplicationLastSyncTimestamp, "id")
@@ -66,7 +66,7 @@ func (f Facts) failedReplications() (all []cluster.FailedReplication) {
 
 // StoppedReplications returns the IDs of the replication jobs that are disabled, or are being removed. They have a time for their next
 // run, but are not due.
-func (f Facts) StoppedReplications() map[string]bool {
+func (f MetricSet) StoppedReplications() map[string]bool {
 	due := f.By(replicationDue.Name, "id")
 	stopped := map[string]bool{}
 	for id, next := range f.By(replicationNextSync, "id") {

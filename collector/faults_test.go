@@ -21,7 +21,7 @@ func TestTheNodeIsNamedWithoutTheCollectorTasks(t *testing.T) {
 			t.Errorf("%s is absent", series)
 		}
 	}
-	if state, _ := e.Scrape(t.Context(), Filter{}).State(time.Now()); state.Reader != "pve1" {
-		t.Errorf("the state is from %q", state.Reader)
+	if state, _ := e.Scrape(t.Context(), Filter{}).State(time.Now()); state.SourceNode != "pve1" {
+		t.Errorf("the state is from %q", state.SourceNode)
 	}
 }

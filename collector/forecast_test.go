@@ -21,7 +21,7 @@ func TestANodeWithoutCopiesKeepsTheForecastsThatOnlyItCanMake(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts := NewFacts(families)
+	facts := NewMetricSet(families)
 	for _, tt := range []struct {
 		family      *Family
 		label, want string

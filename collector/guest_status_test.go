@@ -42,7 +42,7 @@ func TestOnThePVEPageAPausedVMIsDownAsInPrometheusPVEExporter(t *testing.T) {
 	}
 }
 
-func factsOfPVE(t *testing.T, data pveData) Facts {
+func factsOfPVE(t *testing.T, data pveData) MetricSet {
 	t.Helper()
 	var m Metrics
 	m.addPVE(data)
@@ -52,5 +52,5 @@ func factsOfPVE(t *testing.T, data pveData) Facts {
 		t.Fatal(err)
 	}
 
-	return NewFacts(families)
+	return NewMetricSet(families)
 }

@@ -46,7 +46,7 @@ type savedLastAnswer struct {
 }
 
 // observe takes a gathered scrape of the cluster, and its metrics.
-func (l *LastAnswers) observe(s *Scrape, f Facts) {
+func (l *LastAnswers) observe(s *Scrape, f MetricSet) {
 	quorum, hasAnswer := f.One(clusterQuorum.Name)
 	hasAnswer = hasAnswer && f.By(metricname.SourceUp, "source")["pve"] == 1
 

@@ -103,7 +103,7 @@ func (m *Metrics) addThinPool(p hardware.ThinPool, node string) {
 }
 
 // ClusterPools returns the ZFS pools, thin pools and md arrays of the nodes that the exporter watches.
-func (f Facts) ClusterPools() (all []cluster.LocalPool) {
+func (f MetricSet) ClusterPools() (all []cluster.LocalPool) {
 	full := f.byNodeAnd(metricname.LocalPoolFull, "pool")
 	for p := range f.Each(metricname.ZFSPoolState) {
 		key := p.withNode("pool")
@@ -140,7 +140,7 @@ func (f Facts) ClusterPools() (all []cluster.LocalPool) {
 }
 
 // zfsErrors reports which kinds of errors a ZFS pool has.
-func (f Facts) zfsErrors(pool nodeObject) (ofDevice, ofData bool) {
+func (f MetricSet) zfsErrors(pool nodeObject) (ofDevice, ofData bool) {
 	for e, count := range f.Each(metricname.ZFSPoolErrors) {
 		switch {
 		case e.withNode("pool") != pool || count == 0:
@@ -160,7 +160,7 @@ const poolsSettleTime = 5 * time.Minute
 // hasAllPools reports whether f has all ZFS pools and thin pools that the node should have. If it does, a pool that is not listed was
 // removed on purpose. A damaged pool is often not listed after a boot either. Its storage is then not available, so the function checks the
 // storages too.
-func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
+func (f MetricSet) hasAllPools(node string, uptime time.Duration) bool {
 	if _, read := f.One(poolsReadAt.Name); !read || uptime < poolsSettleTime {
 		return false
 	}

@@ -14,7 +14,7 @@ func (m *Metrics) addRoot(node string, state hardware.RootState) {
 }
 
 // failedRoots returns the exporter's node if its root file system has failed.
-func (f Facts) failedRoots() (nodes []string) {
+func (f MetricSet) failedRoots() (nodes []string) {
 	for root, failed := range f.Each(rootFailed.Name) {
 		if failed == 1 {
 			nodes = append(nodes, root.Label("node"))

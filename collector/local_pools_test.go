@@ -39,7 +39,7 @@ func TestPoolsAreCompleteOnlyIfNoStorageLacksOne(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := NewFacts(families).hasAllPools("pve1", c.uptime); got != c.want {
+		if got := NewMetricSet(families).hasAllPools("pve1", c.uptime); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}
 	}
@@ -64,7 +64,7 @@ func TestTheVerdictGetsTheFaultsOfEachPool(t *testing.T) {
 		{Node: "pve1", Name: "pve/data", NoSpace: true},
 		{Node: "pve1", Name: "md0", ArrayState: "failed"},
 	}
-	if got := NewFacts(families).ClusterPools(); !slices.Equal(got, want) {
+	if got := NewMetricSet(families).ClusterPools(); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -172,7 +172,7 @@ func (m *Metrics) addPorts(node string, s netports.Snapshot) {
 }
 
 // ClusterNetworks returns the networks of the exporter's node.
-func (f Facts) ClusterNetworks() (all []cluster.Network) {
+func (f MetricSet) ClusterNetworks() (all []cluster.Network) {
 	mtu := f.By(networkMTU.Name, "network")
 	for info := range f.Each(networkInfo.Name) {
 		n := cluster.Network{Node: info.Label("node"), Name: info.Label("network"), Unknown: info.Label("unknown")}
@@ -223,7 +223,7 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 }
 
 // ClusterBadPorts returns the ports of the exporter's node that do not work or do not exist.
-func (f Facts) ClusterBadPorts() (all []cluster.BadPort) {
+func (f MetricSet) ClusterBadPorts() (all []cluster.BadPort) {
 	direct := f.By(portDirect.Name, "device")
 	lacp := f.By(portLACPUp.Name, "device")
 	for s, up := range f.Each(portUp.Name) {

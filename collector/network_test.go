@@ -21,7 +21,7 @@ func TestTheMissingPortsOfANetworkAreReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := NewFacts(families).ClusterNetworks()
+	got := NewMetricSet(families).ClusterNetworks()
 	if len(got) != 2 || !slices.Equal(got[0].Missing, []string{"enp3s0"}) || got[1].Missing != nil {
 		t.Errorf("the networks are %+v", got)
 	}
@@ -44,7 +44,7 @@ func TestLACPAndMTUFaultsAreReadBack(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	facts := NewFacts(families)
+	facts := NewMetricSet(families)
 	if got := facts.By(networkUp.Name, "network"); !maps.Equal(got, map[string]float64{"corosync1": 1}) {
 		t.Errorf("%s is %v", networkUp.Name, got)
 	}
@@ -75,7 +75,7 @@ func TestTheLastAnswerOfAPeerIsReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := NewFacts(families).ClusterNetworks()[0].Peers[0].Answered; !got.Equal(at) {
+	if got := NewMetricSet(families).ClusterNetworks()[0].Peers[0].Answered; !got.Equal(at) {
 		t.Errorf("got %s, want %s", got, at)
 	}
 }

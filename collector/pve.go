@@ -30,10 +30,10 @@ type PVEAPI interface {
 // PVESource is the source of the collector pve.
 type PVESource struct {
 	API           PVEAPI
-	Facts         *PVEFacts    // may be nil
-	FullStateSets bool         // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
-	Remote        RemoteQuorum // nil on a node, where corosync reports the quorum
-	Nodes         *RemoteNodes // nil on a node; needs Remote
+	Facts         *CachedAnswers // may be nil
+	FullStateSets bool           // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
+	Remote        RemoteQuorum   // nil on a node, where corosync reports the quorum
+	Nodes         *RemoteNodes   // nil on a node; needs Remote
 
 	Silences *faults.Silences // if it is nil, the old values of a silent node are exported until Proxmox VE drops them
 }
@@ -107,7 +107,7 @@ type PVENodeSource struct {
 	Members func(context.Context) (pve.Members, error)          // the cluster's members, and the name of this node
 	Guests  func(context.Context) (map[pve.GuestID]bool, error) // the onboot setting of each guest of this node
 	API     PVEAPI                                              // nil without an API token
-	Facts   *PVEFacts                                           // nil without an API token
+	Facts   *CachedAnswers                                      // nil without an API token
 
 	// CephManager reports whether a Ceph manager should run on this node. It may be nil.
 	CephManager func(context.Context) (bool, error)
@@ -273,31 +273,31 @@ const (
 	pveFactIdleTimeout = 10 * time.Minute // Run stops reading after this time without a scrape
 )
 
-// PVEFacts caches answers of the API that seldom change, such as the version and the subscription. It reads them once a minute, so that a
+// CachedAnswers keeps answers of the API that seldom change, such as the version and the subscription. It reads them once a minute, so that a
 // scrape needs only two requests.
-type PVEFacts struct {
+type CachedAnswers struct {
 	api  PVEAPI
 	node func(context.Context) (pve.Members, error) // nil if this machine is not a node
 
 	mu      sync.Mutex
-	last    pveFacts
+	last    cachedReading
 	scraped time.Time
 }
 
-type pveFacts struct {
+type cachedReading struct {
 	pveData
 	at                  time.Time // zero if nothing was read
 	tokenExpiry         time.Time // zero if it is unknown, or if the token does not expire
 	clusterErr, nodeErr error
 }
 
-// NewPVEFacts returns an empty cache. node returns the members with the name of this machine. It is nil if this machine is not a node.
-func NewPVEFacts(api PVEAPI, node func(context.Context) (pve.Members, error)) *PVEFacts {
-	return &PVEFacts{api: api, node: node, scraped: time.Now()}
+// NewCachedAnswers returns an empty cache. node returns the members with the name of this machine. It is nil if this machine is not a node.
+func NewCachedAnswers(api PVEAPI, node func(context.Context) (pve.Members, error)) *CachedAnswers {
+	return &CachedAnswers{api: api, node: node, scraped: time.Now()}
 }
 
 // Run refreshes the facts once a minute until ctx ends. It skips the reads if no scrape has used the facts for 10 minutes.
-func (f *PVEFacts) Run(ctx context.Context) error {
+func (f *CachedAnswers) Run(ctx context.Context) error {
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, f.interval()) {
 		f.mu.Lock()
 		idle := time.Since(f.scraped) >= pveFactIdleTimeout
@@ -310,7 +310,7 @@ func (f *PVEFacts) Run(ctx context.Context) error {
 }
 
 // interval returns the time until the next refresh.
-func (f *PVEFacts) interval() time.Duration {
+func (f *CachedAnswers) interval() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if pve.IsKind(f.last.clusterErr, pve.Refused) {
@@ -320,11 +320,11 @@ func (f *PVEFacts) interval() time.Duration {
 }
 
 // Refresh reads the facts once. A caller with its own clock, such as a simulation, calls it once a minute instead of using Run.
-func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
+func (f *CachedAnswers) Refresh(ctx context.Context, now func() time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, pveFactTimeout)
 	defer cancel()
 
-	var facts pveFacts
+	var facts cachedReading
 	var wg sync.WaitGroup
 	wg.Go(func() { facts.clusterErr = facts.readFacts(ctx, f.api) })
 	wg.Go(func() { facts.tokenExpiry, _ = f.api.TokenExpiry(ctx) }) // the error is ignored: a token may lack the right to read this
@@ -347,12 +347,12 @@ func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 
 // current returns the cached facts, and notes that a scrape has used them. If more than one refresh was missed, the facts are too old. The
 // result then has only the time of the last refresh.
-func (f *PVEFacts) current() pveFacts {
+func (f *CachedAnswers) current() cachedReading {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.scraped = time.Now()
 	if time.Since(f.last.at) > 2*pveFactInterval+pveFactTimeout {
-		return pveFacts{at: f.last.at}
+		return cachedReading{at: f.last.at}
 	}
 	return f.last
 }

@@ -136,7 +136,7 @@ func TestPVEExportsNothingOfBeforeWhenTheAPIIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer api.Close()
-	facts := NewPVEFacts(api, nil)
+	facts := NewCachedAnswers(api, nil)
 	facts.Refresh(t.Context(), time.Now)
 	c := pveBuilt(t, PVESource{API: api, Facts: facts})
 	if have, err := pveText(t, c); err != nil || !strings.Contains(have, "pve_version_info") {

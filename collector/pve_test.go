@@ -169,7 +169,7 @@ func TestPVEFullStateSetsGiveEveryGuestEveryLock(t *testing.T) {
 func TestPVEScrapeMakesTwoRequestsWhateverTheNumberOfGuests(t *testing.T) {
 	for _, guests := range []int{0, 1, 500} {
 		api, calls := pveServer(t, pveReplies(5, guests))
-		if _, err := pveText(t, pveBuilt(t, PVESource{API: api, Facts: NewPVEFacts(api, nil)})); err != nil {
+		if _, err := pveText(t, pveBuilt(t, PVESource{API: api, Facts: NewCachedAnswers(api, nil)})); err != nil {
 			t.Fatal(err)
 		}
 		if n := calls.Load(); n != 2 {
@@ -228,7 +228,7 @@ func (a *startingAPI) Version(context.Context) (pve.Version, error) {
 func TestPVEFactsAreReadSoonAfterTheAPIStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := &startingAPI{}
-		f := NewPVEFacts(api, nil)
+		f := NewCachedAnswers(api, nil)
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
 
@@ -241,7 +241,7 @@ func TestPVEFactsAreReadSoonAfterTheAPIStarts(t *testing.T) {
 func TestPVEFactsAreReadOnceAMinuteAndNeverOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := &pveFactsFake{}
-		f := NewPVEFacts(api, nil)
+		f := NewCachedAnswers(api, nil)
 		if now := f.current(); now.version.Version != "" || !now.at.IsZero() {
 			t.Errorf("facts before the first reading: %+v", now)
 		}
@@ -323,7 +323,7 @@ func pveNodeText(t *testing.T, f *pveNodeFake) (string, error) {
 	t.Helper()
 	members := func(context.Context) (pve.Members, error) { return f.members, nil }
 	guests := func(context.Context) (map[pve.GuestID]bool, error) { return f.guests, nil }
-	facts := NewPVEFacts(&pveFactsFake{}, members)
+	facts := NewCachedAnswers(&pveFactsFake{}, members)
 	facts.Refresh(t.Context(), time.Now)
 	return pveText(t, built(t, PVENodeSpec(), Sources{PVENode: &PVENodeSource{Members: members, Guests: guests, API: f, Facts: facts}}))
 }

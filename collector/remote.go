@@ -38,7 +38,7 @@ func (m *Metrics) addRemote(members pve.Members, quorum pve.Bool) {
 
 // addRemoteErrors marks in the state of a remote exporter what the API has not delivered. Its metrics alone look like those of a cluster
 // without Ceph, or without the guests that the token may not see.
-func (s *Scrape) addRemoteErrors(state *cluster.State, f Facts) {
+func (s *Scrape) addRemoteErrors(state *cluster.State, f MetricSet) {
 	apiErr := firstLineWithRepair(s.Errors["pve"])
 	answers := f.Is(remoteUp.Name, 1)
 	if !answers && apiErr != nil {

@@ -29,7 +29,7 @@ func TestIfNoURLWorksTheStateHasTheRepair(t *testing.T) {
 	scrape := Scrape{Errors: map[string]error{"pve": errors.Join(fmt.Errorf("read resources: %w", err), fmt.Errorf("read status: %w", err))}}
 
 	state := cluster.State{Unread: map[cluster.Part]error{}}
-	scrape.addRemoteErrors(&state, Facts{})
+	scrape.addRemoteErrors(&state, MetricSet{})
 
 	const want = "no node answers: read resources: pve1:8006, pve2:8006: connection refused; " +
 		"check that this is the address of a node's web interface, and run `systemctl status pveproxy pvedaemon pve-cluster` there"

@@ -57,7 +57,7 @@ type Exporter struct {
 	clusterName atomic.Pointer[string]             // from the last scrape that had it
 	last        lastScrapes
 	states      seenStates
-	judge       *Judge
+	judge       *CoreMetrics
 	decisions   decisionLog
 
 	replicationFaults, backupFaults *recentFaults
@@ -85,7 +85,7 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 		src.LastAnswers = &LastAnswers{}
 	}
 
-	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewJudge(o.Now())}
+	e := &Exporter{opts: o, sources: src, droppedLog: changes(o.Log), judge: NewCoreMetrics(o.Now())}
 	e.decisions.log = o.Log
 	e.replicationFaults = newRecentFaults(src.Open, faults.FailedReplication)
 	e.backupFaults = newRecentFaults(src.Open, faults.OverdueBackup)
@@ -157,7 +157,7 @@ type Scrape struct {
 
 	// The next fields are set when the scrape is gathered.
 	gatheredAt  time.Time
-	faults      faults.Facts
+	faults      faults.TrackerResult
 	conclusions Metrics             // the derived and the judged metrics
 	quorumAt    time.Time           // see cluster.State
 	lastAnswer  *cluster.LastAnswer // see cluster.State
@@ -237,18 +237,18 @@ func (s *Scrape) Gather() ([]*dto.MetricFamily, error) {
 // gather returns the metrics of the collectors and the derived metrics. It logs the series that it has to drop.
 func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 	families, err := s.metrics.gather(d)
-	derived := s.derived(NewFacts(families), d)
+	derived := s.derived(NewMetricSet(families), d)
 	if len(derived.families) > 0 {
 		more, _ := derived.Gather()
 		families = append(families, more...) // not sorted by name; the HTTP server sorts the families
 	}
-	judged := s.judged(NewFacts(families))
+	judged := s.judged(NewMetricSet(families))
 	more, _ := judged.Gather() // its labels are from series that were checked
 	families = append(families, more...)
 
 	s.conclusions.merge(derived)
 	s.conclusions.merge(judged)
-	s.keep(NewFacts(families))
+	s.keep(NewMetricSet(families))
 	if notify := s.exporter.sources.AfterScrape; notify != nil {
 		notify()
 	}
@@ -285,15 +285,15 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 
 // State returns the state of the cluster, including what the exporter remembers from earlier scrapes, and the metrics of this scrape. Call
 // either State or Gather on a scrape, not both: each passes the scrape to the fault tracker, which would then see it twice.
-func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
-	facts := NewFacts(s.gather(demand{}))
+func (s *Scrape) State(at time.Time) (cluster.State, MetricSet) {
+	facts := NewMetricSet(s.gather(demand{}))
 	state, _ := s.assembleState(facts, at, forVerdict)
 	return state, facts
 }
 
 // derived returns the metrics that are computed from those of several collectors: the faults, quorate_node_loss_tolerated and the failover
 // forecast of each guest. It also passes the scrape to the fault tracker.
-func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
+func (s *Scrape) derived(f MetricSet, d demand) (m Metrics) {
 	e := s.exporter
 	hasCorosync := slices.Contains(e.Names(), "corosync")
 	hasFaults := slices.Contains(e.Names(), "faults")
@@ -445,7 +445,7 @@ var (
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
 	own := []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
-	return slices.Concat(own, judgedFamilies(), []*Family{alertValue, alertLimit, alertExcused, alertsFileMistake})
+	return slices.Concat(own, coreFamilies(), []*Family{alertValue, alertLimit, alertExcused, alertsFileMistake})
 }
 
 // addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because

@@ -56,7 +56,7 @@ func newUntyped(name, help string, labels ...string) *Family {
 
 // Metrics collects the samples of a collector or a scrape. The zero value is empty and ready to use.
 type Metrics struct {
-	families Facts // the series are in the order in which they were added
+	families MetricSet // the series are in the order in which they were added
 	// onDemand has functions that add series only when the metrics are gathered. Several scrapes can share one result of a collector, and
 	// each then builds only the series that its Reduction keeps.
 	onDemand []func(*Metrics, demand)
@@ -130,7 +130,7 @@ type stateLabel struct{ name, value string }
 
 func (m *Metrics) addFamily(f *dto.MetricFamily) {
 	if m.families == nil {
-		m.families = Facts{}
+		m.families = MetricSet{}
 	}
 	m.families[f.GetName()] = f
 }
@@ -258,7 +258,7 @@ func boolean[B ~bool](b B) float64 {
 func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.gather(demand{}) }
 
 // build returns a copy of the families, with the series that are added on demand.
-func (m *Metrics) build(d demand) Facts {
+func (m *Metrics) build(d demand) MetricSet {
 	var all Metrics
 	all.merge(*m)
 	for _, add := range m.onDemand {

@@ -4,7 +4,7 @@ import "strings"
 
 // omitOldStatuses removes the series that say that a guest or a storage of an offline node works. Proxmox VE repeats the last report of a
 // lost node for five minutes. The state of the cluster is built before this, because it needs to know which guests ran there.
-func (f Facts) omitOldStatuses() {
+func (f MetricSet) omitOldStatuses() {
 	offline := map[string]bool{}
 	for s, up := range f.Each(pveUp.Name) {
 		if up != 0 {

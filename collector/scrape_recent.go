@@ -20,7 +20,7 @@ type lastScrapes struct {
 }
 
 // keep remembers a gathered scrape for RecentState and for the last answer. The scrape must not change afterwards.
-func (s *Scrape) keep(f Facts) {
+func (s *Scrape) keep(f MetricSet) {
 	e := s.exporter
 	s.gatheredAt = e.opts.Now()
 
@@ -58,7 +58,7 @@ func (s *Scrape) isRecent() bool {
 
 // RecentState returns the state of the cluster and the metrics of the last scrape. It scrapes only if that is not recent. now is the
 // caller's clock; the time of the state is that of the scrape.
-func (e *Exporter) RecentState(ctx context.Context, now func() time.Time) (cluster.State, Facts) {
+func (e *Exporter) RecentState(ctx context.Context, now func() time.Time) (cluster.State, MetricSet) {
 	s := e.recentOrNew(ctx, e.last.cluster.Load(), e.ClusterFilter())
 	if slices.Contains(e.Names(), "ceph") && !s.filter.selects("ceph") {
 		s = s.withCeph(e.recentOrNew(ctx, e.last.ceph.Load(), Filter{Collect: []string{"ceph"}}))
@@ -93,13 +93,13 @@ func (s *Scrape) withCeph(ceph *Scrape) *Scrape {
 
 // stateAt is State for a scrape that was gathered before. The fault tracker does not see the scrape again. It builds the series anew,
 // because a Reduction has removed some of those that were sent.
-func (s *Scrape) stateAt(at time.Time) (cluster.State, Facts) {
+func (s *Scrape) stateAt(at time.Time) (cluster.State, MetricSet) {
 	var all Metrics
 	all.merge(s.metrics)
 	all.merge(s.conclusions)
 	families, _ := all.Gather() // the first gather has logged the series that are dropped
 
-	facts := NewFacts(families)
+	facts := NewMetricSet(families)
 	state, _ := s.assembleState(facts, at, forVerdict)
 	return state, facts
 }

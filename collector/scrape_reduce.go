@@ -108,7 +108,7 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 		defer s.exporter.states.mu.Unlock()
 	}
 	families := s.gather(d)
-	facts := NewFacts(families)
+	facts := NewMetricSet(families)
 	facts.omitOldStatuses()
 	e := s.exporter
 	forCore := NewAlertScrape(e.opts.Now(), facts, e.settings(facts), e.sources.Owners)
@@ -145,13 +145,13 @@ func (s Series) isOfGuest() bool {
 }
 
 // omit removes the series of a family for which unwanted is true.
-func (f Facts) omit(family *Family, unwanted func(Series) bool) {
+func (f MetricSet) omit(family *Family, unwanted func(Series) bool) {
 	if all := f[family.Name]; all != nil {
 		all.Metric = slices.DeleteFunc(all.Metric, func(m *dto.Metric) bool { return unwanted(Series{m}) })
 	}
 }
 
-func (f Facts) omitAll(family *Family) {
+func (f MetricSet) omitAll(family *Family) {
 	if all := f[family.Name]; all != nil {
 		all.Metric = nil
 	}
@@ -168,7 +168,7 @@ type seenStates struct {
 }
 
 // omitUnseen removes the series with the value 0 whose state was never seen, and records the states of the remaining series.
-func (h *seenStates) omitUnseen(facts Facts) {
+func (h *seenStates) omitUnseen(facts MetricSet) {
 	if h.seen == nil {
 		h.seen = map[*Family]map[[2]string]bool{}
 	}

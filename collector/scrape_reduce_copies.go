@@ -68,7 +68,7 @@ func (r *ring) standsIn(n int) bool {
 
 // monitorHosts returns the nodes with a Ceph monitor in quorum, ordered by rank. They are preferred for Ceph's metrics, because other nodes
 // may not have Ceph installed.
-func (r *ring) monitorHosts(facts Facts) []string {
+func (r *ring) monitorHosts(facts MetricSet) []string {
 	inQuorum := facts.By(cephMonQuorum.Name, "ceph_daemon")
 	ranks := map[string]int{}
 	var names []string
@@ -134,7 +134,7 @@ func (s *Scrape) hasCollector(name string) bool {
 // isChosen reports whether this node is one of the n that export the cluster-wide metrics. For Ceph's metrics, nodes with a monitor are
 // preferred. So a node can be chosen for Ceph but not for the other collectors of the same scrape, or the reverse. It then exports the
 // metrics of all of them, because quorate_scrape_copies_omitted has only one value for the whole scrape.
-func (s *Scrape) isChosen(r *ring, facts Facts, n int) bool {
+func (s *Scrape) isChosen(r *ring, facts MetricSet, n int) bool {
 	for _, c := range s.exporter.runners {
 		if c.Scope != Cluster || !s.filter.selects(c.Name) {
 			continue
@@ -152,7 +152,7 @@ func (s *Scrape) isChosen(r *ring, facts Facts, n int) bool {
 
 // omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. It removes nothing
 // if the other nodes are unknown.
-func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
+func (s *Scrape) omitCopies(r *ring, facts MetricSet, n int) (omitted bool) {
 	if !s.mayOmitCopies(r, n) || s.isChosen(r, facts, n) {
 		return false
 	}
@@ -206,7 +206,7 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 
 // omitCommonForecasts removes the series of f that are the same on all exporters. It keeps the series of a guest that needs something
 // local, such as a device or a path, because no other exporter can check that on this node.
-func omitCommonForecasts(facts Facts, f *Family) {
+func omitCommonForecasts(facts MetricSet, f *Family) {
 	checked := facts.By(guestFailoverBlocked.Name, "id")
 	facts.omit(f, func(s Series) bool {
 		_, isChecked := checked[s.Label("id")]
@@ -216,7 +216,7 @@ func omitCommonForecasts(facts Facts, f *Family) {
 
 // omitFaultsOfOthers removes the fault series about guests of other nodes. It keeps the guests of a lost node if this node saw how that
 // node left, by a failure or a shutdown. The nodes that export the cluster-wide metrics may have missed that event.
-func (r *ring) omitFaultsOfOthers(facts Facts) {
+func (r *ring) omitFaultsOfOthers(facts MetricSet) {
 	seen := facts.By(nodeFailed.Name, "node")
 	facts.omit(guestLost, func(s Series) bool {
 		_, isSeen := seen[s.Label("node")]
@@ -233,7 +233,7 @@ func (r *ring) omitFaultsOfOthers(facts Facts) {
 
 // guestsToKeep returns the IDs of the guests whose pve_up this node exports even if it omits the cluster-wide metrics. With quorum there
 // are none. Without quorum they are its own guests, because no other node can see whether they run.
-func (r *ring) guestsToKeep(facts Facts) map[string]bool {
+func (r *ring) guestsToKeep(facts MetricSet) map[string]bool {
 	if r.quorate {
 		return nil
 	}

@@ -89,7 +89,7 @@ func TestSeriesThatAreNotBuiltChangeNeitherThePageNorTheState(t *testing.T) {
 		r := Reduction{Copies: 3 * random.IntN(2), SeenStates: random.IntN(3) > 0, NoUsage: random.IntN(3) > 0}
 		scrape := saving.Scrape(ctx, Filter{})
 		families, _ := scrape.Reduced(ctx, r).Gather()
-		if facts := NewFacts(families); facts.Is(copiesOmitted.Name, 1) {
+		if facts := NewMetricSet(families); facts.Is(copiesOmitted.Name, 1) {
 			ownForecasts += facts.Sum(guestFailoverBlocked.Name)
 		}
 		whole := complete.Scrape(ctx, Filter{})

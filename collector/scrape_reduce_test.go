@@ -69,7 +69,7 @@ func (c *sixNodes) ceph(context.Context) (ceph.Snapshot, error) {
 }
 
 // exporter returns a function that scrapes the node.
-func (c *sixNodes) exporter(t *testing.T) func(Filter, Reduction) Facts {
+func (c *sixNodes) exporter(t *testing.T) func(Filter, Reduction) MetricSet {
 	t.Helper()
 	ha := func(context.Context) (hawatch.View, error) {
 		return hawatch.View{HA: pve.HA{Quorate: true, Services: []pve.HAService{{SID: "vm:101", State: pve.HAState(c.haState)}}}}, nil
@@ -80,13 +80,13 @@ func (c *sixNodes) exporter(t *testing.T) func(Filter, Reduction) Facts {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return func(f Filter, r Reduction) Facts {
+	return func(f Filter, r Reduction) MetricSet {
 		now = now.Add(time.Minute)
 		families, err := e.Scrape(t.Context(), f).Reduced(t.Context(), r).Gather()
 		if err != nil {
 			t.Fatal(err)
 		}
-		return NewFacts(families)
+		return NewMetricSet(families)
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 
 // assembleState returns the state of the cluster in this scrape. It combines the metrics in f, the data that the collectors pass on
 // beside their metrics, and what the exporter remembers. corrected are the guests whose process contradicts their status in the API.
-func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state cluster.State, corrected []pve.Guest) {
+func (s *Scrape) assembleState(f MetricSet, at time.Time, use stateUse) (state cluster.State, corrected []pve.Guest) {
 	e := s.exporter
 	if use == forVerdict {
 		state = f.ClusterState(at)
@@ -29,7 +29,7 @@ func (s *Scrape) assembleState(f Facts, at time.Time, use stateUse) (state clust
 		state = f.readFaultState(at).State
 	}
 
-	state.Reader = cmp.Or(e.sources.Node, state.Reader)
+	state.SourceNode = cmp.Or(e.sources.Node, state.SourceNode)
 	state.SetNormal(e.settings(f))
 	state.Failover = s.Failover()
 	state.Agents = s.haLRMs()

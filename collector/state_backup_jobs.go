@@ -14,7 +14,7 @@ const newGuestGrace = 24 * time.Hour
 
 // guestsWithoutJob returns the VMIDs of the guests that no enabled backup job saves, except the new ones. It is nil if the jobs were
 // not read.
-func (s *Scrape) guestsWithoutJob(f Facts) map[int]bool {
+func (s *Scrape) guestsWithoutJob(f MetricSet) map[int]bool {
 	uncovered := s.metrics.withoutJob
 	if uncovered == nil {
 		return nil

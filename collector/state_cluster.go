@@ -19,7 +19,7 @@ import (
 
 // ClusterState converts the metrics to the state of the cluster. The subject of a collector that is off looks absent: without the collector
 // ceph, for example, the state shows a cluster without Ceph.
-func (f Facts) ClusterState(at time.Time) cluster.State {
+func (f MetricSet) ClusterState(at time.Time) cluster.State {
 	r := f.readFaultState(at)
 	if r.Remote && r.Quorate != nil && !*r.Quorate {
 		r.readPartition()
@@ -28,7 +28,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.Boots = f.ClusterBoots()
 	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
-	r.Blind = f.unreadHardware(r.Reader)
+	r.Blind = f.unreadHardware(r.SourceNode)
 	r.FailedServices = f.ClusterFailedServices()
 	r.FailedRoots = f.failedRoots()
 	r.RootUse = f.By(metricname.RootUsedRatio, "node")
@@ -43,7 +43,7 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 }
 
 // readFaultState is readLossState with the storages, pools and networks, which show the guests that a fault hits.
-func (f Facts) readFaultState(at time.Time) *stateReader {
+func (f MetricSet) readFaultState(at time.Time) *stateReader {
 	r := f.readLossState(at)
 	r.Headroom = f.ClusterHeadroom()
 	r.readStorages()
@@ -54,8 +54,8 @@ func (f Facts) readFaultState(at time.Time) *stateReader {
 
 // readLossState reads only the part of the state that forecast.Losses needs to forecast the failure of a node. Every scrape calls it, so it
 // leaves out the rest of ClusterState to save time.
-func (f Facts) readLossState(at time.Time) *stateReader {
-	r := &stateReader{Facts: f, up: f.By(metricname.PVEUp, "id"), sources: f.By(metricname.SourceUp, "source")}
+func (f MetricSet) readLossState(at time.Time) *stateReader {
+	r := &stateReader{MetricSet: f, up: f.By(metricname.PVEUp, "id"), sources: f.By(metricname.SourceUp, "source")}
 	r.State = cluster.State{At: at, Unread: map[cluster.Part]error{}}
 	r.uptime = f.By(metricname.PVEUptimeSeconds, "id")
 	r.memory = f.By(metricname.PVEMemorySizeBytes, "id")
@@ -69,7 +69,7 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 	// The collector tasks exports this counter with the name of this node. A Scrape prefers Sources.Node, which needs no collector.
 	for c := range f.Each(metricname.PVEVMMigrateTotal) {
 		if !r.Remote {
-			r.Reader = c.Label("node")
+			r.SourceNode = c.Label("node")
 		}
 	}
 	if r.isDown("corosync") && !f.cannotAsk("corosync") {
@@ -90,13 +90,13 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 }
 
 // cannotAsk reports whether a source is down for a reason in the exporter, such as a missing library. Its daemon may work.
-func (f Facts) cannotAsk(source string) bool {
+func (f MetricSet) cannotAsk(source string) bool {
 	return f.By(sourceLoginFailed.Name, "source")[source] == 1
 }
 
-// A stateReader fills in a cluster.State from Facts.
+// A stateReader fills in a cluster.State from a MetricSet.
 type stateReader struct {
-	Facts
+	MetricSet
 	up                 map[string]float64 // pve_up of nodes, guests, storages and the cluster, by ID
 	sources            map[string]float64 // quorate_source_up, by source
 	uptime             map[string]float64 // by ID; only for the nodes and guests that pvestatd reports
@@ -328,7 +328,7 @@ func (r *stateReader) readGuests() {
 }
 
 // resourcePools returns the resource pool of each guest that has one, by its ID.
-func (f Facts) resourcePools() map[string]string {
+func (f MetricSet) resourcePools() map[string]string {
 	pools := map[string]string{}
 	for s := range f.Each(guestPool.Name) {
 		pools[s.Label("id")] = s.Label("resource_pool")
@@ -391,7 +391,7 @@ func (r *stateReader) readStoppedGuests() {
 }
 
 // HaltedVMs returns the VMs of the exporter's node that QEMU has halted, for example after an I/O error, or whose QEMU does not answer.
-func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
+func (f MetricSet) HaltedVMs() (all []cluster.HaltedVM) {
 	paused := f.By(metricname.QEMUPausedAfterMigrationSeconds, "vmid")
 	for vm := range f.Each(metricname.QEMUVMHalted) {
 		vmid := vm.Label("vmid")
@@ -434,7 +434,7 @@ func (r *stateReader) readStorages() {
 }
 
 // storages returns each storage as each node reports it.
-func (f Facts) storages() (all []cluster.Storage) {
+func (f MetricSet) storages() (all []cluster.Storage) {
 	up := f.ofStorages(metricname.PVEUp)
 	size := f.ofStorages(metricname.PVEDiskSizeBytes)
 	used := f.ofStorages(metricname.PVEDiskUsageBytes)
@@ -454,10 +454,12 @@ func (f Facts) storages() (all []cluster.Storage) {
 }
 
 // ofStorages returns the values that a metric has for storages, by ID.
-func (f Facts) ofStorages(name string) map[string]float64 { return f.withIDPrefix(name, "storage/") }
+func (f MetricSet) ofStorages(name string) map[string]float64 {
+	return f.withIDPrefix(name, "storage/")
+}
 
 // withIDPrefix returns the values of a metric whose ID has a prefix, by ID. It is cheaper than By, because most series are those of guests.
-func (f Facts) withIDPrefix(name, prefix string) map[string]float64 {
+func (f MetricSet) withIDPrefix(name, prefix string) map[string]float64 {
 	all := map[string]float64{}
 	for s, v := range f.Each(name) {
 		if id := s.Label("id"); strings.HasPrefix(id, prefix) {
@@ -512,7 +514,7 @@ func (r *stateReader) readCeph() {
 }
 
 // cephChecks returns the health checks that Ceph raises, ordered by their codes.
-func (f Facts) cephChecks() (all []cluster.Check) {
+func (f MetricSet) cephChecks() (all []cluster.Check) {
 	muted := f.By(metricname.CephHealthMuted, "name")
 	for k, raised := range f.Each(metricname.CephHealthDetail) {
 		if code := k.Label("name"); raised == 1 {
@@ -564,7 +566,7 @@ func (r *stateReader) readFlags(c *cluster.Ceph) {
 
 // countPGs counts the placement groups by their fault. There is one metric for each word of a state such as
 // active+undersized+degraded. One placement group can therefore count in several metrics, so their sum would be too high.
-func (f Facts) countPGs(c *cluster.Ceph) {
+func (f MetricSet) countPGs(c *cluster.Ceph) {
 	c.PGs = f.Sum(metricname.CephPGTotal)
 	c.Unclean = c.PGs - f.Sum(metricname.CephPGClean)
 	c.UnknownPGs = f.Sum(metricname.CephPGUnknown)

@@ -46,7 +46,7 @@ pve_up{id="qemu/100"} 0
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s := NewFacts(slices.Collect(maps.Values(families))).ClusterState(now); len(s.Crashed) != tt.want {
+		if s := NewMetricSet(slices.Collect(maps.Values(families))).ClusterState(now); len(s.Crashed) != tt.want {
 			t.Errorf("%s: %v, nodes %+v", tt.name, s.Crashed, s.Nodes)
 		}
 	}
@@ -67,7 +67,7 @@ func TestARefusedCephKeyIsNoOutageOfTheMonitors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := NewFacts(slices.Collect(maps.Values(families))).ClusterState(time.Unix(0, 0))
+		s := NewMetricSet(slices.Collect(maps.Values(families))).ClusterState(time.Unix(0, 0))
 		silent := s.Ceph != nil && s.Ceph.Silent
 		unknown := s.Unread[cluster.PartCeph] != nil
 		if silent != outage || unknown == outage {
@@ -91,7 +91,7 @@ func TestANodeIsSilentAlsoIfNoOtherNodeReports(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s := NewFacts(slices.Collect(maps.Values(families))).ClusterState(time.Unix(0, 0)); s.Nodes[0].Silent != want {
+		if s := NewMetricSet(slices.Collect(maps.Values(families))).ClusterState(time.Unix(0, 0)); s.Nodes[0].Silent != want {
 			t.Errorf("%sgot %+v", text, s.Nodes)
 		}
 	}
@@ -108,7 +108,7 @@ pve_guest_info{id="qemu/100",node="pve3"} 1
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s := Facts(families).ClusterState(time.Unix(0, 0)); s.Guests[0].Status != "unknown" {
+	if s := MetricSet(families).ClusterState(time.Unix(0, 0)); s.Guests[0].Status != "unknown" {
 		t.Errorf("got %+v", s.Guests)
 	}
 }

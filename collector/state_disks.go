@@ -12,7 +12,7 @@ import (
 )
 
 // ClusterDisks returns the disks of the nodes that the exporter watches.
-func (f Facts) ClusterDisks() []cluster.Disk {
+func (f MetricSet) ClusterDisks() []cluster.Disk {
 	reported := f.reportedDisks()
 
 	var others []cluster.Disk
@@ -33,7 +33,7 @@ func (f Facts) ClusterDisks() []cluster.Disk {
 }
 
 // reportedDisks returns the disks that have a report of smartctl.
-func (f Facts) reportedDisks() (all []cluster.Disk) {
+func (f MetricSet) reportedDisks() (all []cluster.Disk) {
 	damage := map[nodeObject]int{}
 	for d, n := range f.Each(metricname.DiskErrors) {
 		if d.Label("type") == "media" {
@@ -70,7 +70,7 @@ func (f Facts) reportedDisks() (all []cluster.Disk) {
 }
 
 // diskOf returns the disk that a series is about, with all that does not come from its report.
-func (f Facts) diskOf(s Series) cluster.Disk {
+func (f MetricSet) diskOf(s Series) cluster.Disk {
 	d := cluster.Disk{
 		Node:   s.Label("node"),
 		Device: s.Label("device"),
@@ -88,7 +88,7 @@ func (f Facts) diskOf(s Series) cluster.Disk {
 }
 
 // unreadHardware returns the parts of a node that its exporter cannot read: known disks, and the local pools.
-func (f Facts) unreadHardware(node string) (all []cluster.BlindExporter) {
+func (f MetricSet) unreadHardware(node string) (all []cluster.BlindExporter) {
 	for s := range f.Each(metricname.DiskState) {
 		if hardware.DiskState(s.Label("state")).IsUnknown() {
 			all = append(all, cluster.BlindExporter{Node: s.Label("node"), What: "the disks", Why: "the collector disk fails"})

@@ -28,10 +28,10 @@ func TestPoolsAndDisksWithTheSameNameBelongToTheirNodes(t *testing.T) {
 	}
 
 	var got []string
-	for _, p := range Facts(families).ClusterPools() {
+	for _, p := range MetricSet(families).ClusterPools() {
 		got = append(got, fmt.Sprint(p.Node, " ", p.Name, " ", p.DataErrors, p.NoSpace, p.ThinMetadata))
 	}
-	for _, d := range Facts(families).ClusterDisks() {
+	for _, d := range MetricSet(families).ClusterDisks() {
 		got = append(got, fmt.Sprint(d.Node, " ", d.Device, " ", d.Failing, d.Errors, d.IOErrors))
 	}
 

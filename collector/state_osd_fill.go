@@ -7,7 +7,7 @@ import (
 )
 
 // osdFill returns how full the OSDs are, and Ceph's limits for that.
-func (f Facts) osdFill() cluster.OSDFill {
+func (f MetricSet) osdFill() cluster.OSDFill {
 	fill := cluster.OSDFill{Used: map[int]float64{}}
 	fill.Full, _ = f.One(cephFullRatio.Name)
 	fill.NearFull, _ = f.One(cephNearfullRatio.Name)

@@ -23,7 +23,7 @@ func (s *Scrape) applyProcesses(state *cluster.State) []pve.Guest {
 	if s.metrics.tasks != nil {
 		boot = s.metrics.tasks.Boot
 	}
-	return state.ApplyProcesses(state.Reader, s.metrics.processes, boot)
+	return state.ApplyProcesses(state.SourceNode, s.metrics.processes, boot)
 }
 
 // addProcesses adds the guests whose status applyProcesses has changed. seen has the names that Proxmox VE may have dropped.

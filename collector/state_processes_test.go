@@ -93,7 +93,7 @@ func TestANodeKnowsItsGuestsWithoutPVEStatd(t *testing.T) {
 			n.node = pve.Resource{ID: "node/pve1", Type: "node", Node: "pve1", Status: "online", Uptime: pve.Int{V: 3600, Known: true}}
 			n.guest = pve.Resource{ID: id.Label(), Type: id.Kind, Node: "pve1", Name: "mail", Status: "running"}
 			e := newTestExporter(t, Options{Now: func() time.Time { return n.now }}, n.sources(id), PVESpec(), PVENodeSpec(), TasksSpec(), FaultsSpec())
-			scrape := func() (cluster.State, Facts) {
+			scrape := func() (cluster.State, MetricSet) {
 				n.now = n.now.Add(time.Minute)
 				return e.Scrape(t.Context(), Filter{}).State(n.now)
 			}
@@ -177,7 +177,7 @@ func TestANodeNoticesACrashWithoutItsAPI(t *testing.T) {
 			n.guest = pve.Resource{ID: id.Label(), Type: id.Kind, Node: "pve1", Name: "mail", Status: "running"}
 			e := newTestExporter(t, Options{Now: func() time.Time { return n.now }}, n.sources(id), PVESpec(), PVENodeSpec(), TasksSpec(), FaultsSpec())
 
-			var facts Facts
+			var facts MetricSet
 			for _, step := range append(steps{runs, apiFails}, tt.steps...) {
 				step(n)
 				n.now = n.now.Add(10 * time.Minute)
@@ -202,7 +202,7 @@ func TestAKillIsTheReasonAfterAReboot(t *testing.T) {
 	}
 
 	want := cluster.NewGuestFailure("qemu/100", "pve1", cluster.OutOfMemory, time.Unix(500, 0))
-	if got := NewFacts(families).ClusterGuestFailures(); len(got) != 1 || got[0] != want {
+	if got := NewMetricSet(families).ClusterGuestFailures(); len(got) != 1 || got[0] != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -13,7 +13,7 @@ type LocalServices interface {
 }
 
 // ClusterFailedServices returns the services that have failed and have not started since.
-func (f Facts) ClusterFailedServices() (all []cluster.FailedService) {
+func (f MetricSet) ClusterFailedServices() (all []cluster.FailedService) {
 	for s, failed := range f.Each(serviceFailed.Name) {
 		if failed == 1 {
 			all = append(all, cluster.FailedService{Node: s.Label("node"), Unit: s.Label("daemon")})

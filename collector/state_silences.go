@@ -42,7 +42,7 @@ func (s *Scrape) shutsDown(state cluster.State, node string) bool {
 
 	// An exporter on a node has no tasks of the other nodes. It is itself stopped at the start of a shutdown.
 	isLeaving := func(agent pve.HALRM) bool { return agent.Node == node && agent.Mode.MayBeOfShutdown() }
-	return node != state.Reader && slices.ContainsFunc(state.Agents, isLeaving)
+	return node != state.SourceNode && slices.ContainsFunc(state.Agents, isLeaving)
 }
 
 // withLastSeen adds what the fault tracker remembers of the guests of silent nodes. Proxmox VE drops even their names, and a series that
@@ -58,7 +58,7 @@ func (s *Scrape) withLastSeen(state cluster.State) cluster.State {
 
 // AddSilentNodes marks the online nodes of s that are silent in the metrics of an exporter, and those that probably wait for a storage.
 // It is for a state from a single read of the API, which shows a silent node only after five minutes.
-func (f Facts) AddSilentNodes(s *cluster.State) {
+func (f MetricSet) AddSilentNodes(s *cluster.State) {
 	seen := f.readLossState(s.At).State
 	hangs := f.By(storageHangs.Name, "node")
 	for g := range f.Each(guestAffected.Name) {

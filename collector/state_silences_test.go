@@ -34,7 +34,7 @@ type silentCluster struct {
 	nodeSentAt, storagesSentAt map[string]time.Time
 
 	state cluster.State
-	facts Facts
+	facts MetricSet
 }
 
 // A secondStorage is a further shared storage, with the name second.

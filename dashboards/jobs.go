@@ -3,7 +3,7 @@ package dashboards
 import (
 	"slices"
 
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // jobMenus find the scrape jobs of the exporters, whatever their names. Other exporters have up, pve_* and ceph_* too, but not
@@ -22,7 +22,7 @@ func (d Dashboard) withJobs(query string) string {
 	if !d.hasJobMenus {
 		return query
 	}
-	return rulegen.WithJobVariables(Resolve(query))
+	return metricname.WithJobVariables(Resolve(query))
 }
 
 // panelWithJobs returns a copy of the panel, with withJobs applied to each query.

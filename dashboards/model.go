@@ -3,7 +3,7 @@ package dashboards
 import (
 	"strings"
 
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A Dashboard is one page in Grafana.
@@ -203,5 +203,5 @@ func Annotations() []Annotation {
 // Resolve returns an expression as it stands in the JSON: CLUSTER becomes a matcher with Grafana's variable, and the selectors are limited
 // to the scrape jobs of Quorate. The JSON of a page with the menu "Job" has variables in place of these jobs.
 func Resolve(expr string) string {
-	return rulegen.DefaultNames().Query(strings.ReplaceAll(expr, "CLUSTER", `cluster=~"$cluster"`))
+	return metricname.DefaultNames().Query(strings.ReplaceAll(expr, "CLUSTER", `cluster=~"$cluster"`))
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func panelOf(t *testing.T, uid, title string) Panel {
@@ -160,7 +160,7 @@ func TestPagesWorkWithAnyJobAndWithoutTheLabelCluster(t *testing.T) {
 	}
 	show := func(title, jobs, nodes string) string {
 		menus := strings.NewReplacer("$job", jobs, "$main_job", jobs, "$node", nodes)
-		return of(menus.Replace(rulegen.WithJobVariables(Resolve(panelQuery(t, uidQuorum, title)))), "")
+		return of(menus.Replace(metricname.WithJobVariables(Resolve(panelQuery(t, uidQuorum, title)))), "")
 	}
 
 	promtool(t, inputs, []exprTest{

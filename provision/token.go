@@ -35,9 +35,9 @@ func (s *Session) readingEnv() *steps.Env {
 }
 
 // gateOfToken checks nothing, and says so at each change. The real gate needs SSH, and Proxmox VE hides backups from the role PVEAuditor.
-func gateOfToken(_ context.Context, q engine.Question) (engine.Judgement, error) {
-	unchecked := engine.Verdict{Advice: "with a token, its effect on guests and backups is not checked; a plan as root names them"}
-	return engine.Judgement{Verdicts: slices.Repeat([]engine.Verdict{unchecked}, len(q.Changes))}, nil
+func gateOfToken(_ context.Context, q engine.Question) (engine.GateResult, error) {
+	unchecked := engine.Decision{Advice: "with a token, its effect on guests and backups is not checked; a plan as root names them"}
+	return engine.GateResult{Decisions: slices.Repeat([]engine.Decision{unchecked}, len(q.Changes))}, nil
 }
 
 // hiddenFromToken describes the guests and storages that the ACL hides from the API token. It returns an error if the token lacks a

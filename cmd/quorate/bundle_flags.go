@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A settingFlag changes a stored setting only if the user gives it. An empty value removes the setting.
@@ -89,7 +89,7 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	}
 	f.mountedAt.update(&s.MountedAt)
 	if f.beside.given || f.metricPrefix.given {
-		s = s.WithBeside(rulegen.SplitExporters(f.beside.value))
+		s = s.WithBeside(metricname.SplitExporters(f.beside.value))
 		f.metricPrefix.update(&s.MetricPrefix)
 	}
 	if f.jobs.given {

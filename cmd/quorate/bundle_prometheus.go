@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
@@ -24,7 +24,7 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (_ int, err error) {
 		f := bundle.PrometheusFile{ChooseAgain: *chooseAgain}
 		if *address != "" {
-			if f.Running, err = bundle.QueryOthers(context.Background(), client.Proxied(*address, "")); err != nil {
+			if f.Running, err = bundle.QueryOthers(context.Background(), prom.Proxied(*address, "")); err != nil {
 				return exitFailed, fmt.Errorf("cannot ask Prometheus for its exporters: %w: correct --prometheus, or leave it out", err)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/exporter"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
@@ -43,7 +43,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		case *prometheus != "" && hasExporterFlags:
 			return exitSyntax, errors.New("--prometheus checks no exporter: leave out --all, --host, --file and the flags of quorate serve")
 		case *prometheus != "":
-			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager).WithLocalLogins(), *testAlert)
+			return f.checkPrometheus(stdout, stderr, prom.Proxied(*prometheus, *alertmanager).WithLocalLogins(), *testAlert)
 		case *alertmanager != "":
 			return exitSyntax, errors.New("--alertmanager needs --prometheus")
 		case *testAlert:
@@ -165,7 +165,7 @@ func givenAPIFlags(p *exporter.PVEConfig) (flags []string) {
 }
 
 // checkPrometheus is `quorate check --prometheus`. It prints each progress line once, and then the report.
-func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pager, testAlert bool) (int, error) {
+func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p prom.Client, testAlert bool) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 	p.Timeout = 20 * time.Second // queries can be slow, because some rules read weeks of data

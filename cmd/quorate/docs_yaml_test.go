@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/exporter/webconfig"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -161,7 +161,7 @@ func checkAlertsExample(t *testing.T, example string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := config.Apply(rulegen.DefaultNames(), nil); err != nil {
+	if _, err := config.Apply(metricname.DefaultNames(), nil); err != nil {
 		t.Error(err)
 	}
 }

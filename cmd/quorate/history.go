@@ -11,10 +11,10 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pager/remote"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
@@ -40,7 +40,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		readOne := func(address string) (code int, err error) {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 			defer cancel()
-			report, err = history.Read(ctx, client.Proxied(address, "").WithBundleNames(), from, to)
+			report, err = history.Read(ctx, prom.Proxied(address, "").WithBundleNames(), from, to)
 			return exitFailed, err
 		}
 		readAll := func(ctx context.Context, conn connection) (code int, err error) {

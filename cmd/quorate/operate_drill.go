@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/command/drill"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision"
 )
@@ -58,7 +58,7 @@ func newNodeDownDrill(c *kingpin.CmdClause, d drill.NodeDown) subcommand {
 		}
 
 		if *alertmanager != "" {
-			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithLocalLogins().WithBundleNames()
+			own := prom.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithLocalLogins().WithBundleNames()
 			d.Pager = &own
 		}
 		d.Probe = newProber(*probe)

@@ -22,13 +22,14 @@ import (
 
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/pager/selftest"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/provision"
@@ -46,7 +47,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	f := newSetupFlags(c, newRunningClusterFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
 	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager or, if there are none, the first three by name).").PlaceHolder("NODE,…").String()
-	notify := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace the installed ones, and the plan names each one that is removed. The heartbeat stays. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
+	addresses := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace the installed ones, and the plan names each one that is removed. The heartbeat stays. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
 	heartbeat := c.Flag("heartbeat", "Request this URL once a minute. A service outside the cluster, such as healthchecks.io, can alert you when the requests stop. Later runs keep it; none removes it.").PlaceHolder("URL|none").String()
 	settings := pagerSettingFlags(c)
 	undo := c.Flag("undo", "Remove the pager and its data from every node that answers. The Debian packages stay installed.").Bool()
@@ -76,8 +77,8 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 					return exitUnreachable, err
 				}
 			}
-			if len(*notify) > 0 {
-				p.Notify = *notify
+			if len(*addresses) > 0 {
+				p.Notify = *addresses
 			}
 			p.Heartbeat = cmp.Or(*heartbeat, p.Heartbeat)
 
@@ -179,7 +180,7 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("relay", "Send the messages of Alertmanager to their addresses. The service quorate-relay runs this.").Hidden()
 	file := c.Flag("notify", "Read the addresses from this file, one in each line.").Required().String()
-	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(relay.DatacenterConfig).String()
+	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(notify.DatacenterConfig).String()
 	state := c.Flag("state", "Write the receivers that get no messages to this file.").String()
 	// The unit passes these two values as environment variables. If it passed them as flags, it could not start an earlier version of the
 	// program, which does not know these flags.
@@ -192,13 +193,13 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 			return exitFailed, err
 		}
 
-		password, err := client.ReadPassword(*credentials + "/" + install.PasswordCredential)
+		password, err := prom.ReadPassword(*credentials + "/" + install.PasswordCredential)
 		if err != nil {
 			return exitFailed, err
 		}
 
 		log := slog.New(slog.NewTextHandler(stderr, nil))
-		to := relay.ParseInstalled(string(text))
+		to := notify.ParseInstalled(string(text))
 		for _, a := range to {
 			if a.Problem() != "" {
 				log.Error("an address gets no messages", "err", a.Problem())
@@ -213,14 +214,14 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 			return exitFailed, err
 		}
 
-		sender, proxy := relay.ReadDatacenter(*datacenter)
+		sender, proxy := notify.ReadDatacenter(*datacenter)
 		r := relay.New(relay.Config{
 			Notify:   to,
 			Password: password,
 			Now:      time.Now,
 			Log:      log,
 			Sender:   sender,
-			Client:   relay.NewClient(proxy),
+			Client:   notify.NewClient(proxy),
 			State:    *state,
 			Shutdown: shutdown.MetricsFile,
 		})
@@ -231,7 +232,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		host, _ := os.Hostname() // after an error, messages only lack the name of this node
 		r.Node, _, _ = strings.Cut(host, ".")
 		hosts, _ := os.ReadFile("/etc/hosts") // after an error, the full name is unknown
-		r.FullName = relay.FullName(host, string(hosts))
+		r.FullName = notify.FullName(host, string(hosts))
 		if *stateDir != "" {
 			r.Storage = relay.OpenStateDir(*stateDir)
 		} else {

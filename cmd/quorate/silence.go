@@ -14,8 +14,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/command/silence"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/remote"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
@@ -43,12 +43,12 @@ func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 // withPager calls do with an Alertmanager and its current silences. If --alertmanager is given, it uses that one. Otherwise it uses the
 // first pager that answers. It tries the pager of this node first, unless --host or a cluster file selects a cluster. Then it tries the
 // pagers of all nodes over SSH.
-func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, client.Pager, []client.Silence) error) (int, error) {
+func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, prom.Client, []prom.Silence) error) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 
 	if *f.alertmanager != "" {
-		own := client.Proxied("", *f.alertmanager).WithLocalLogins()
+		own := prom.Proxied("", *f.alertmanager).WithLocalLogins()
 		all, err := own.Silences(ctx)
 		if err != nil {
 			return exitUnreachable, err
@@ -57,7 +57,7 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, clien
 	}
 
 	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
-		here := client.Here()
+		here := prom.Here()
 		all, err := here.Silences(ctx)
 		switch { // after another error, the pagers of all nodes are tried below
 		case err == nil:
@@ -148,7 +148,7 @@ func (f selectorFlags) parse() (s silence.Selection, err error) {
 func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("add", "Silence an alert, a node or a guest for some time. An alert must meet all conditions. `quorate status` still shows it.")
 	selector := newSelectorFlags(c)
-	var r client.NewSilence
+	var r prom.NewSilence
 	duration := c.Flag("for", "End the silence after this time, such as 30m or 3d.").Default("2h").String()
 	from := c.Flag("from", `Begin the silence at this time, such as 22:00, "Sat 08:00" or "2027-03-06 08:00" (default: now). --for counts from then.`).
 		PlaceHolder("TIME").IsSetByUser(&r.Scheduled).String()
@@ -174,7 +174,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 			return exitSyntax, errors.New("--guest: Alertmanager has no names of guests: write its VMID, or leave out --alertmanager")
 		}
 
-		return f.withPager(stderr, func(ctx context.Context, chain client.Pager, _ []client.Silence) error {
+		return f.withPager(stderr, func(ctx context.Context, chain prom.Client, _ []prom.Silence) error {
 			if r.Selector, err = selection.Resolve(ctx, chain); err != nil {
 				return err
 			}
@@ -204,7 +204,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 }
 
 // printClusterOfSilence says to which clusters of the user's own Alertmanager a silence applies, unless the user has named one.
-func printClusterOfSilence(w io.Writer, typed silence.Selection, s client.Selector) {
+func printClusterOfSilence(w io.Writer, typed silence.Selection, s prom.Selector) {
 	switch cluster := s.Labels["cluster"]; {
 	case typed.Labels["cluster"] != "":
 	case cluster != "":
@@ -219,7 +219,7 @@ func printClusterOfSilence(w io.Writer, typed silence.Selection, s client.Select
 }
 
 // printNodeOfSilence says how a silence for a node differs from all alerts that name this node.
-func printNodeOfSilence(w io.Writer, s client.Selector) {
+func printNodeOfSilence(w io.Writer, s prom.Selector) {
 	if s.Absence {
 		printText(w, "It also covers the warnings that the absence of %s causes: quorum at risk, degraded PGs, Ceph's flag noout, "+
 			"a missing standby MDS, and a chassis or rack that is down.\n", plaintext.Line(s.Node))
@@ -230,7 +230,7 @@ func printNodeOfSilence(w io.Writer, s client.Selector) {
 }
 
 // printSilencedAlerts lists the alerts that a new silence matches. If they cannot be read, it only says so, because the silence was added.
-func printSilencedAlerts(ctx context.Context, w io.Writer, p client.Pager, s client.Silence) {
+func printSilencedAlerts(ctx context.Context, w io.Writer, p prom.Client, s prom.Silence) {
 	switch alerts, err := silence.Matched(ctx, p, s); {
 	case err != nil:
 		printText(w, "Cannot %s\n", err)
@@ -258,9 +258,9 @@ func newSilenceList(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("list", "List the silences that have not ended.")
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return f.withPager(stderr, func(_ context.Context, _ client.Pager, all []client.Silence) error {
+		return f.withPager(stderr, func(_ context.Context, _ prom.Client, all []prom.Silence) error {
 			if *f.format == provision.FormatJSON {
-				return writeCompactJSON(stdout, append([]client.Silence{}, all...))
+				return writeCompactJSON(stdout, append([]prom.Silence{}, all...))
 			}
 			return silence.WriteTable(stdout, all, time.Now())
 		})
@@ -272,7 +272,7 @@ func newSilenceEnd(parent *kingpin.CmdClause) subcommand {
 	ids := c.Arg("id", "The IDs from `quorate silence list`.").Required().Strings()
 	f := newSilenceFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return f.withPager(stderr, func(ctx context.Context, chain client.Pager, all []client.Silence) error {
+		return f.withPager(stderr, func(ctx context.Context, chain prom.Client, all []prom.Silence) error {
 			chosen, err := silence.Find(all, *ids...)
 			if err != nil {
 				return err

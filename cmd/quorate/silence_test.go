@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/command/silence"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -68,7 +68,7 @@ func (a alertmanager) silence(t *testing.T, want int, args ...string) string {
 	return out + errs
 }
 
-func (a alertmanager) list(t *testing.T) (all []client.Silence) {
+func (a alertmanager) list(t *testing.T) (all []prom.Silence) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(a.silence(t, 0, "list", "-o", "json")), &all); err != nil {
 		t.Fatal(err)
@@ -174,7 +174,7 @@ func TestASilenceForANodeCoversOnlyTheWarningsOfItsAbsence(t *testing.T) {
 // wantHiddenAndEnd checks the summaries of the alerts that the only silence hides, and then ends it.
 func (a alertmanager) wantHiddenAndEnd(t *testing.T, flags string, want ...string) {
 	t.Helper()
-	alerts, err := client.Direct("", a.url).Alerts(t.Context())
+	alerts, err := prom.Direct("", a.url).Alerts(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,7 +310,7 @@ func TestAPlannedSilenceHidesNothingBeforeItsStart(t *testing.T) {
 	if len(all) != 1 || !all[0].Begins.Equal(from) || !all[0].Ends.Equal(from.Add(4*time.Hour)) {
 		t.Fatalf("the list is %+v", all)
 	}
-	if hidden, err := silence.Matched(t.Context(), client.Direct("", a.url), all[0]); err != nil || hidden != nil {
+	if hidden, err := silence.Matched(t.Context(), prom.Direct("", a.url), all[0]); err != nil || hidden != nil {
 		t.Errorf("it hides %q now: %v", hidden, err)
 	}
 	a.silence(t, 0, "end", all[0].ID())

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func pagerFiles() map[string][]byte {
@@ -35,7 +36,7 @@ func applied(t *testing.T, text []byte) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := c.Apply(rulegen.DefaultNames(), pagerFiles())
+	files, err := c.Apply(metricname.DefaultNames(), pagerFiles())
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/glob"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // OwnFile is the name of the rule file with the user's rules.
@@ -31,7 +32,7 @@ type ruleFile struct {
 //
 // An alert that is switched off is removed, so it cannot inhibit other alerts in Alertmanager. The recording rules that only such alerts
 // read are removed too.
-func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[string][]byte, error) {
+func (c Config) Apply(names metricname.Names, pagerFiles map[string][]byte) (map[string][]byte, error) {
 	files, err := shippedFiles(names)
 	if err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[st
 	return files, err
 }
 
-func shippedFiles(names rulegen.Names) (map[string][]byte, error) {
+func shippedFiles(names metricname.Names) (map[string][]byte, error) {
 	if names.IsDefault() {
 		return glob.Read(alerts.Rules(), "*.yaml")
 	}
@@ -59,7 +60,7 @@ func shippedFiles(names rulegen.Names) (map[string][]byte, error) {
 }
 
 // applyChanges checks the user's changes, and replaces each entry of files that they affect.
-func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pagerFiles map[string][]byte) error {
+func (c Config) applyChanges(files map[string][]byte, names metricname.Names, pagerFiles map[string][]byte) error {
 	parsed := map[string]ruleFile{}
 	for name, text := range files {
 		var f ruleFile
@@ -117,7 +118,7 @@ func (c Config) applyChanges(files map[string][]byte, names rulegen.Names, pager
 	return rulegen.AddSettingRecord(files, rulegen.AlertsOffRule(off), "The alerts that are switched off. `quorate check` reads this list.")
 }
 
-func (c Config) changeLabelsAndExemptions(files map[string][]byte, names rulegen.Names) error {
+func (c Config) changeLabelsAndExemptions(files map[string][]byte, names metricname.Names) error {
 	if c.spareNodes == nil && !slices.ContainsFunc(c.changes, func(one change) bool { return len(one.labels) > 0 || len(one.exempt) > 0 }) {
 		return nil
 	}

@@ -8,13 +8,14 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // exemptionClause matches what withExemptions appends for a named object, also after Prometheus has reformatted it.
 var exemptionClause = lazyregexp.New(`unless on ?\([\w, ]+\) (?:label_replace\()+vector\(1\)(?:, "\w+", "[^"]*", "", ""\))+`)
 
 // withExemptions returns the expression of an alert without the exempt objects, and without the spare nodes that are shut down.
-func (c Config) withExemptions(rule alerts.Rule, names rulegen.Names) string {
+func (c Config) withExemptions(rule alerts.Rule, names metricname.Names) string {
 	var matchers []string
 	for _, o := range slices.Concat(c.changeOf(rule.Alert).exempt, c.changeOf(inhibitsFor()[rule.Alert]).exempt) {
 		if o.Kind.LabelIn(rule.Alert) != "" { // an alert that only inhibits can lack the disk of its sender

@@ -10,11 +10,11 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/docs/runbooks"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestEveryAlertHasTheWholeFirstStep(t *testing.T) {
-	files, err := Config{}.Apply(rulegen.DefaultNames(), pagerFiles())
+	files, err := Config{}.Apply(metricname.DefaultNames(), pagerFiles())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestOnlyLabelsThatTheRulesDoNotUseCanBeAdded(t *testing.T) {
@@ -29,7 +29,7 @@ func TestMistakesInSeverityAndLabels(t *testing.T) {
 	} {
 		c, err := Parse([]byte("alerts: {" + text + "}"))
 		if err == nil {
-			_, err = c.Apply(rulegen.DefaultNames(), nil)
+			_, err = c.Apply(metricname.DefaultNames(), nil)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", text, err)

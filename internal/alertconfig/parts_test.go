@@ -12,9 +12,9 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/alertconfig/normal"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/rulecases"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func shippedAlerts(t *testing.T) map[string]alerts.Rule {
@@ -133,7 +133,7 @@ func TestExemptionsRemoveOnlyTheirGuestOrNode(t *testing.T) {
   promql_expr_test:
 `
 	for alert, want := range map[string]int{"GuestDown": 11010, "VMStoppedByError": 11100, "DiskLost": 11010, "CephOSDDiskLost": 11010, "DiskHot": 11111} {
-		expr := c.withExemptions(alerts.Rule{Alert: alert, Expr: "x or y"}, rulegen.DefaultNames())
+		expr := c.withExemptions(alerts.Rule{Alert: alert, Expr: "x or y"}, metricname.DefaultNames())
 		test += fmt.Sprintf("  - {expr: %q, exp_samples: [{labels: '{}', value: %d}]}\n", "sum("+expr+")", want)
 	}
 

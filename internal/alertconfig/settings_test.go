@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/stored"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const normalFile = `subjects:
@@ -178,7 +179,7 @@ func TestTheUsersQueriesCanBeRemovedFromTheRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := c.Apply(rulegen.DefaultNames(), nil)
+	files, err := c.Apply(metricname.DefaultNames(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +191,7 @@ func TestTheUsersQueriesCanBeRemovedFromTheRules(t *testing.T) {
 		}
 	}
 
-	shipped, err := shippedFiles(rulegen.DefaultNames())
+	shipped, err := shippedFiles(metricname.DefaultNames())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/alertconfig/normal"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/stored"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestStoredChangesOfAlertsOpenWhole(t *testing.T) {
@@ -15,7 +15,7 @@ func TestStoredChangesOfAlertsOpenWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := config.Apply(rulegen.DefaultNames(), nil)
+	files, err := config.Apply(metricname.DefaultNames(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestTheRulesTakeTheStoredLimitsAndLabels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := config.Apply(rulegen.DefaultNames(), nil)
+	files, err := config.Apply(metricname.DefaultNames(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

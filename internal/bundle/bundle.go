@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/glob"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
@@ -79,14 +80,14 @@ func Render(s Settings) (c Content, err error) {
 
 // useNames puts the job and metric names into the dashboards, unless they are the defaults. It also adds a rule file that records these
 // names, so that Quorate's commands can read them from Prometheus.
-func (c *Content) useNames(names rulegen.Names) (err error) {
+func (c *Content) useNames(names metricname.Names) (err error) {
 	if names.IsDefault() {
 		return nil
 	}
 	for file, text := range c.Dashboards {
 		c.Dashboards[file] = renameInDashboard(text, names)
 	}
-	c.Rules["names.yaml"], err = names.RecordFile()
+	c.Rules["names.yaml"], err = rulegen.NamesFile(names)
 	return err
 }
 
@@ -100,7 +101,7 @@ func (c *Content) splitGroups() error {
 }
 
 // parseAlerts reads the user's file, and gives its own rules the names of the bundle.
-func parseAlerts(text []byte, names rulegen.Names) (alertconfig.Config, error) {
+func parseAlerts(text []byte, names metricname.Names) (alertconfig.Config, error) {
 	config, err := alertconfig.Parse(text)
 	if err != nil || names.IsDefault() {
 		return config, err

@@ -12,9 +12,9 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/manual"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/text/glob"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -122,7 +122,7 @@ func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
 	dir := t.TempDir()
 	s := twoClusters()
 	s.ChooseNames = true
-	content, err := Render(s.WithBeside(rulegen.Exporters()))
+	content, err := Render(s.WithBeside(metricname.Exporters()))
 	if err != nil {
 		t.Fatal(err)
 	}

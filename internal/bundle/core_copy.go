@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // PageLabel is the label of an alert that has the URL of its status page.
@@ -83,7 +83,7 @@ func (f PrometheusFile) MergeCore(exporters []TokenExporter, ruleFiles []string)
 		{Path: []string{"scrape_configs"}, Items: items, By: yamledit.ByConnect},
 		{Path: []string{"alerting", "alert_relabel_configs"}, Items: strings.Join(links, ""), By: yamledit.ByConnect},
 	})
-	m.Notes = f.userRuleNotes(rulegen.Names{NodeJob: targets[0].Static[0].Labels["job"]}, targets, others)
+	m.Notes = f.userRuleNotes(metricname.Names{NodeJob: targets[0].Static[0].Labels["job"]}, targets, others)
 	m.Text, err = yamledit.Merge(text, blocks...)
 	return m, err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Loaded describes what a prometheus.yml has before a merge. Its paths are absolute.
@@ -21,7 +21,7 @@ type Loaded struct {
 	patterns    []string // of rule_files
 
 	// Beside has the scraped exporters that share metric names with an exporter that has only a token.
-	Beside []rulegen.Exporter
+	Beside []metricname.Exporter
 }
 
 // IsCore reports whether a rule file is a copy of core.yaml, from any release.
@@ -38,7 +38,7 @@ func (f PrometheusFile) Loaded() (l Loaded, err error) {
 		return l, err
 	}
 	for _, e := range others.Exporters {
-		if e == rulegen.PVEExporter || e == rulegen.CephModule {
+		if e == metricname.PVEExporter || e == metricname.CephModule {
 			l.Beside = append(l.Beside, e)
 		}
 	}

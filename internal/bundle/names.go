@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // The job label and the metric prefix that a bundle uses if another exporter has the documented name.
 const (
 	separateJob    = "quorate"
-	separatePrefix = rulegen.CompatPrefix
+	separatePrefix = metricname.CompatPrefix
 )
 
 // defaultCephJob is the job label of the scrapes for Ceph. It is not "ceph", because users often have that job for Ceph's own manager
@@ -23,8 +23,8 @@ const (
 const defaultCephJob = "quorate-ceph"
 
 // Names returns the job labels and the metric prefix that the rules and dashboards use.
-func (s Settings) Names() rulegen.Names {
-	names := rulegen.DefaultNames()
+func (s Settings) Names() metricname.Names {
+	names := metricname.DefaultNames()
 	names.Prefix = s.MetricPrefix
 	names.Beside = s.Beside
 	if len(s.JobLabels) > 0 {
@@ -48,7 +48,7 @@ func (s Settings) cephJob() string {
 }
 
 // WithBeside returns the settings with a prefix for only the metric names that these exporters have too.
-func (s Settings) WithBeside(exporters []rulegen.Exporter) Settings {
+func (s Settings) WithBeside(exporters []metricname.Exporter) Settings {
 	s.ChooseNames = false
 	s.Beside = exporters
 	s.MetricPrefix = cmp.Or(s.MetricPrefix, separatePrefix)
@@ -60,7 +60,7 @@ func (s Settings) WithBeside(exporters []rulegen.Exporter) Settings {
 
 // avoiding returns the settings with the documented names, except for those that others use. Job labels that the user has chosen stay.
 func (s Settings) avoiding(others Others) Settings {
-	defaults := rulegen.DefaultNames()
+	defaults := metricname.DefaultNames()
 	switch {
 	case len(s.JobLabels) > 0:
 	case others.hasJob(defaults.NodeJob):
@@ -75,7 +75,7 @@ func (s Settings) avoiding(others Others) Settings {
 // withoutSeparateJobs removes the job labels if they are those that a merge chooses.
 func (s Settings) withoutSeparateJobs() Settings {
 	switch strings.Join(s.Names().Jobs(), ",") {
-	case separateJob + "," + defaultCephJob, rulegen.DefaultNames().NodeJob + "," + defaultCephJob:
+	case separateJob + "," + defaultCephJob, metricname.DefaultNames().NodeJob + "," + defaultCephJob:
 		s.JobLabels = nil
 	}
 	return s
@@ -95,7 +95,7 @@ func (s Settings) ForKubernetes() (_ Settings, note string) {
 		return s, ""
 	}
 
-	s = s.avoiding(Others{Exporters: []rulegen.Exporter{rulegen.NodeExporter}})
+	s = s.avoiding(Others{Exporters: []metricname.Exporter{metricname.NodeExporter}})
 	return s, fmt.Sprintf("Assumed: your Prometheus has no job %s, and only node_exporter has metric names of Quorate. "+
 		"If that is wrong, as with Rook, give `quorate bundle write` the flags --jobs and --beside.", s.Names().NodeJob)
 }
@@ -130,7 +130,7 @@ func (s Settings) withJob(job string) Settings {
 func (s Settings) NameFlags() string {
 	flags := fmt.Sprintf("--jobs=%s --metric-prefix=%s", strings.Join(s.JobLabels, ","), s.MetricPrefix)
 	if len(s.Beside) > 0 {
-		flags += " --beside=" + rulegen.JoinExporters(s.Beside)
+		flags += " --beside=" + metricname.JoinExporters(s.Beside)
 	}
 	return flags
 }
@@ -156,7 +156,7 @@ func (s Settings) validateNames() error {
 var dashboardQuery = lazyregexp.New(`("(?:expr|query|definition)": )("(?:[^"\\]|\\.)*")`)
 
 // renameInDashboard puts the job labels and the metric prefix of names into the queries of a shipped dashboard.
-func renameInDashboard(text []byte, names rulegen.Names) []byte {
+func renameInDashboard(text []byte, names metricname.Names) []byte {
 	return []byte(dashboardQuery.ReplaceAllStringFunc(string(text), func(entry string) string {
 		parts := dashboardQuery.FindStringSubmatch(entry)
 		var query string

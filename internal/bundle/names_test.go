@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestTheFirstMergeChoosesTheNames(t *testing.T) {
@@ -57,8 +57,8 @@ func TestNamesThatCannotWorkAreRefused(t *testing.T) {
 		{JobLabels: []string{"a", "a"}},
 		{JobLabels: []string{`a"`}},
 		{MetricPrefix: "1"},
-		{MetricPrefix: "a", Beside: []rulegen.Exporter{"nodes"}},
-		{Beside: []rulegen.Exporter{"node"}},
+		{MetricPrefix: "a", Beside: []metricname.Exporter{"nodes"}},
+		{Beside: []metricname.Exporter{"node"}},
 		{MountedAt: "relative"},
 		{Clusters: []Cluster{{Name: "a", Nodes: []string{"a"}, Severity: "info"}}},
 		{Clusters: []Cluster{{Name: "a", Nodes: []string{"a"}, Labels: map[string]string{"node": "x"}}}},
@@ -97,7 +97,7 @@ func TestNothingKeepsTheShippedNames(t *testing.T) {
 	}
 	delete(content.Rules, "own.yaml")
 
-	compatibleMetric := regexp.MustCompile("^" + rulegen.CompatibleMetrics)
+	compatibleMetric := regexp.MustCompile("^" + metricname.CompatibleMetrics)
 	for _, r := range rulesIn(t, content.Rules) {
 		expr, err := parser.NewParser(parser.Options{}).ParseExpr(r.Expr)
 		if err != nil {

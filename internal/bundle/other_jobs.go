@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
@@ -122,10 +122,10 @@ func (j otherJob) addresses() (all []string) {
 }
 
 // exporters recognises the exporters of the job by their usual paths and ports. isComplete is false if a target was not recognised.
-func (j otherJob) exporters() (found []rulegen.Exporter, isComplete bool) {
+func (j otherJob) exporters() (found []metricname.Exporter, isComplete bool) {
 	switch {
 	case strings.HasSuffix(j.Path, "/pve"):
-		return []rulegen.Exporter{rulegen.PVEExporter}, true
+		return []metricname.Exporter{metricname.PVEExporter}, true
 	case j.Path == "/federate": // gives the metrics of any exporter
 		return nil, false
 	case j.Path == "/probe", j.Path == "/snmp":
@@ -138,13 +138,13 @@ func (j otherJob) exporters() (found []rulegen.Exporter, isComplete bool) {
 		_, port, _ := net.SplitHostPort(address) // an address without a port is not recognised
 		switch port {
 		case "9100":
-			found = append(found, rulegen.NodeExporter)
+			found = append(found, metricname.NodeExporter)
 		case "9221":
-			found = append(found, rulegen.PVEExporter)
+			found = append(found, metricname.PVEExporter)
 		case "9283", "9926", "9128": // the module, ceph-exporter, and DigitalOcean's ceph_exporter
-			found = append(found, rulegen.CephModule)
+			found = append(found, metricname.CephModule)
 		case "9633":
-			found = append(found, rulegen.SmartctlExporter)
+			found = append(found, metricname.SmartctlExporter)
 		case "9090", "9093", "3000", exporterPort: // Prometheus, Alertmanager, Grafana and Quorate
 		default:
 			isComplete = false
@@ -155,17 +155,17 @@ func (j otherJob) exporters() (found []rulegen.Exporter, isComplete bool) {
 
 // guessExporter returns the exporter that the name of the job suggests, or "". The order matters: a job "ceph-nodes" or "pve-smart" is
 // named after the machines that it scrapes.
-func (j otherJob) guessExporter() rulegen.Exporter {
+func (j otherJob) guessExporter() metricname.Exporter {
 	name := strings.ToLower(j.Name)
 	switch {
 	case strings.Contains(name, "smart"):
-		return rulegen.SmartctlExporter
+		return metricname.SmartctlExporter
 	case strings.Contains(name, "node"):
-		return rulegen.NodeExporter
+		return metricname.NodeExporter
 	case strings.Contains(name, "ceph"):
-		return rulegen.CephModule
+		return metricname.CephModule
 	case strings.Contains(name, "pve"), strings.Contains(name, "proxmox"):
-		return rulegen.PVEExporter
+		return metricname.PVEExporter
 	}
 	return ""
 }

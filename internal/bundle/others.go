@@ -9,20 +9,20 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Others describes what a Prometheus scrapes apart from Quorate's exporters.
 type Others struct {
-	Exporters []rulegen.Exporter // those that share metric names with Quorate, sorted
+	Exporters []metricname.Exporter // those that share metric names with Quorate, sorted
 	JobLabels []string
 
 	assumptions []string // one for each job or file that does not show its exporters
 }
 
 // QueryOthers reads the Others from a running Prometheus. It finds only the targets that answer.
-func QueryOthers(ctx context.Context, p client.Pager) (o Others, err error) {
+func QueryOthers(ctx context.Context, p prom.Client) (o Others, err error) {
 	const withoutOurs = ` unless on (job, instance) quorate_scrape_collector_success`
 
 	jobs, err := p.Query(ctx, `group by (job) (up == 1`+withoutOurs+`)`, time.Time{})
@@ -33,7 +33,7 @@ func QueryOthers(ctx context.Context, p client.Pager) (o Others, err error) {
 		o.JobLabels = append(o.JobLabels, string(sample.Metric["job"]))
 	}
 
-	for _, e := range rulegen.Exporters() {
+	for _, e := range metricname.Exporters() {
 		// A name with a colon belongs to a recording rule, such as Quorate's ceph_daemon:ceph_osd_up:max.
 		query := fmt.Sprintf(`group(group by (job, instance) ({__name__=~%q, __name__!~".*:.*"})%s)`, e.SharedMetrics(), withoutOurs)
 		series, err := p.Query(ctx, query, time.Time{})
@@ -99,7 +99,7 @@ func (o Others) assumptionNotes() (notes []string) {
 }
 
 // mismatchNotes returns a line if the names rename too few metrics for these exporters, or too many.
-func (o Others) mismatchNotes(names rulegen.Names) []string {
+func (o Others) mismatchNotes(names metricname.Names) []string {
 	const repair = "run this command again with --choose-names."
 	if names.Prefix != "" && len(names.Beside) == 0 {
 		return []string{"This bundle puts " + names.Prefix + " before all of pve_*, ceph_*, node_* and smartctl_*. " +

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestARunningPrometheusShowsOnlyTheOtherExporters(t *testing.T) {
@@ -37,14 +37,14 @@ func TestARunningPrometheusShowsOnlyTheOtherExporters(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = prometheus.Wait() })
 
-	p := client.Direct(address, "")
+	p := prom.Direct(address, "")
 	p.Timeout = time.Minute
 	testkit.Poll{Every: 200 * time.Millisecond, Limit: 2 * time.Minute}.Until(t, "both scrapes", func() bool {
 		up, err := p.Query(t.Context(), "up == 1", time.Time{})
 		return err == nil && len(up) == 2
 	})
 
-	want := Others{Exporters: []rulegen.Exporter{rulegen.NodeExporter}, JobLabels: []string{"hosts"}}
+	want := Others{Exporters: []metricname.Exporter{metricname.NodeExporter}, JobLabels: []string{"hosts"}}
 	if got, err := QueryOthers(t.Context(), p); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const nodeExporterJob = "scrape_configs:\n- {job_name: node, static_configs: [{targets: ['a:9100']}]}\n"
@@ -51,11 +52,11 @@ func TestEachExporterIsDecidedApart(t *testing.T) {
 		{job: "{job_name: ceph-ping, metrics_path: /probe, static_configs: [{targets: ['a:9283']}]}"},
 		{job: "{job_name: pve-nodes}", beside: "node", jobs: onlyOurs, assumed: `job "pve-nodes" scrapes node_exporter`},
 		{job: "{job_name: consul}", assumed: `job "consul" have none`},
-		{job: "{job_name: ceph-hosts}", beside: "node", jobs: onlyOurs, running: Others{Exporters: []rulegen.Exporter{"node"}, JobLabels: []string{"ceph-hosts"}}},
+		{job: "{job_name: ceph-hosts}", beside: "node", jobs: onlyOurs, running: Others{Exporters: []metricname.Exporter{"node"}, JobLabels: []string{"ceph-hosts"}}},
 	} {
 		f := PrometheusFile{Text: []byte("scrape_configs:\n- " + c.job + "\n"), Dir: dir, Running: c.running}
 		m := mustMerge(t, f, Settings{ChooseNames: true})
-		if rulegen.JoinExporters(m.Settings.Beside) != c.beside || strings.Join(m.Settings.JobLabels, ",") != c.jobs {
+		if metricname.JoinExporters(m.Settings.Beside) != c.beside || strings.Join(m.Settings.JobLabels, ",") != c.jobs {
 			t.Errorf("%s gives %s", c.job, m.Settings.NameFlags())
 		}
 		if notes := strings.Join(m.Notes, "\n"); !strings.Contains(notes, c.assumed) || (notes == "") != (c.assumed == "") {
@@ -70,7 +71,7 @@ func TestOnlyTheNamesOfPVEExporterAreRenamedBesideIt(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	names := Settings{}.WithBeside([]rulegen.Exporter{rulegen.PVEExporter}).Names()
+	names := Settings{}.WithBeside([]metricname.Exporter{metricname.PVEExporter}).Names()
 	for _, metric := range install.ExportedNames() {
 		isShared := strings.Contains(string(theirs), "\n"+metric+"\t")
 		if stored := names.Metric(metric); (stored != metric) != isShared {
@@ -81,7 +82,7 @@ func TestOnlyTheNamesOfPVEExporterAreRenamedBesideIt(t *testing.T) {
 
 func TestJobsRulesAndRecordHaveTheSameNames(t *testing.T) {
 	for _, beside := range []string{"node", "ceph,pve"} {
-		s := twoClusters().WithBeside(rulegen.SplitExporters(beside))
+		s := twoClusters().WithBeside(metricname.SplitExporters(beside))
 		content, err := Render(s)
 		if err != nil {
 			t.Fatal(err)
@@ -98,7 +99,7 @@ func TestJobsRulesAndRecordHaveTheSameNames(t *testing.T) {
 		record := model.Metric{}
 		for _, r := range rulesIn(t, content.Rules) {
 			expressions = append(expressions, r.Expr)
-			if r.Record == rulegen.NamesRecord {
+			if r.Record == metricname.NamesRecord {
 				for name, value := range r.Labels {
 					record[model.LabelName(name)] = model.LabelValue(value)
 				}
@@ -107,7 +108,7 @@ func TestJobsRulesAndRecordHaveTheSameNames(t *testing.T) {
 		if got, _ := rulegen.NamesIn(expressions); !reflect.DeepEqual(got, s.Names()) {
 			t.Errorf("%s: the rules have %v", beside, got)
 		}
-		if got, err := rulegen.NamesOfRecord(record); err != nil || !reflect.DeepEqual(got, s.Names()) {
+		if got, err := metricname.NamesOfRecord(record); err != nil || !reflect.DeepEqual(got, s.Names()) {
 			t.Errorf("%s: the record has %v, %v", beside, got, err)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A PrometheusFile is the user's prometheus.yml.
@@ -162,7 +162,7 @@ func (s Settings) withNamesOf(earlier Job) Settings {
 	}
 
 	s.MetricPrefix = strings.TrimSuffix(earlier.Renames[0].Replacement, "$1")
-	for _, e := range rulegen.Exporters() {
+	for _, e := range metricname.Exporters() {
 		if strings.Contains(earlier.Renames[0].Regex, e.SharedMetrics()) {
 			s.Beside = append(s.Beside, e)
 		}

@@ -13,8 +13,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/manual"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // SettingsFile is the file of a bundle that keeps its Settings for the next run.
@@ -42,8 +42,8 @@ type Settings struct {
 	// If it is empty, the defaults apply.
 	JobLabels    []string `yaml:"jobs,flow,omitempty"`
 	MetricPrefix string   `yaml:"metric_prefix,omitempty"` // put before the metric names that Beside selects
-	// Beside limits MetricPrefix to the names that these exporters have too. If it is empty, all rulegen.CompatibleMetrics get the prefix.
-	Beside []rulegen.Exporter `yaml:"beside,flow,omitempty"`
+	// Beside limits MetricPrefix to the names that these exporters have too. If it is empty, all metricname.CompatibleMetrics get the prefix.
+	Beside []metricname.Exporter `yaml:"beside,flow,omitempty"`
 	// ChooseNames is set in a new bundle, until the user or the first merge into a prometheus.yml has chosen JobLabels and MetricPrefix.
 	ChooseNames bool `yaml:"choose_names,omitempty"`
 	// PrefixAllInKubernetes is set if the settings had ChooseNames in version 1 of their format. For such a bundle, `quorate bundle

@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/stored"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestStoredSettingsOpenWhole(t *testing.T) {
@@ -33,7 +33,7 @@ func TestStoredSettingsOpenWhole(t *testing.T) {
 			MountedAt:    "/etc/prometheus/quorate",
 			JobLabels:    []string{"quorate"},
 			MetricPrefix: "quorate_compat_",
-			Beside:       []rulegen.Exporter{"ceph"},
+			Beside:       []metricname.Exporter{"ceph"},
 			Stored:       true,
 		},
 	} {

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/bundle/userrules"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // userRuleNotes returns a line, with the repair, for each rule of the user that does not work as intended beside our jobs.
-func (f PrometheusFile) userRuleNotes(names rulegen.Names, jobs []Job, others Others) (notes []string) {
+func (f PrometheusFile) userRuleNotes(names metricname.Names, jobs []Job, others Others) (notes []string) {
 	setup := userrules.Setup{Names: names, OthersHave: others.have}
 	for _, job := range jobs {
 		for _, target := range job.Static[0].Targets {
@@ -32,7 +32,7 @@ func (f PrometheusFile) userRuleNotes(names rulegen.Names, jobs []Job, others Ot
 
 // have reports whether another exporter can have series for a selector.
 func (o Others) have(s userrules.Selector) bool {
-	if s.Metric != "up" && !slices.Contains(o.Exporters, rulegen.ExporterOf(s.Metric)) {
+	if s.Metric != "up" && !slices.Contains(o.Exporters, metricname.ExporterOf(s.Metric)) {
 		return false
 	}
 	return slices.ContainsFunc(o.JobLabels, func(job string) bool { return s.Accepts("job", job) })

@@ -2,7 +2,7 @@
 // Code, Severity and Alert.
 //
 // Commands fill a State from the API of Proxmox VE, after Find has chosen a node with quorum. The exporter fills one from
-// its metrics. Both add what the pager reports with State.SetPager. The methods of State answer questions of fact, such
+// its metrics. Both add what the pager reports with State.SetAlertState. The methods of State answer questions of fact, such
 // as whether a lost node still runs. Three packages build on it, and each imports only those before it:
 //
 //   - forecast says what would happen after a failure, and whether an operation may start.
@@ -19,7 +19,7 @@
 //
 // # Terms
 //
-//   - The reader is the node from which a State was read (State.Reader).
+//   - The source node is the node from which a State was read (State.SourceNode).
 //   - The pager is the Prometheus and Alertmanager that run on a node of the cluster. The user's own Prometheus can take
 //     its place.
 //   - The tracker is faults.Tracker.

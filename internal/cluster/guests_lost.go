@@ -66,14 +66,14 @@ func (s State) WithLostGuests() State {
 			g.Status = NotSeenRunning
 		case wasOff:
 			g.Status = pve.StatusStopped
-		case !known && s.HasPager():
+		case !known && s.HasAlertState():
 			g.Status = NotSeenRunning
 		}
 	}
 	return s
 }
 
-// missedLossOf reports whether a node is absent, and the exporter of Reader did not see it leave. The entries of LastSeen for that node can
+// missedLossOf reports whether a node is absent, and the exporter of SourceNode did not see it leave. The entries of LastSeen for that node can
 // then be from long before the loss.
 func (s State) missedLossOf(node string) bool {
 	return slices.ContainsFunc(s.Absences, func(a Absence) bool { return a.Node == node && a.Since.IsZero() })

@@ -22,10 +22,10 @@ func (s State) IsOff(g pve.Guest) bool {
 	return g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g) && !s.mayStartGuests(g.Node)
 }
 
-// IsOffElsewhere reports whether a guest of another node than Reader is off, and only that node can say why. A lock of a task is no
+// IsOffElsewhere reports whether a guest of another node than SourceNode is off, and only that node can say why. A lock of a task is no
 // explanation, because it can be left over. Nor is a recent boot, because "Start all" may have ended.
 func (s State) IsOffElsewhere(g pve.Guest) bool {
-	return g.Node != s.Reader && g.IsOff() && s.isWatched(g) && !g.Lock.IsOfHibernation()
+	return g.Node != s.SourceNode && g.IsOff() && s.isWatched(g) && !g.Lock.IsOfHibernation()
 }
 
 // isWatched reports whether it can be a problem of its own that a guest without HA is off.

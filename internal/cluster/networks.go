@@ -54,7 +54,7 @@ func CephNetworkName(network string) string {
 	return "the Ceph network"
 }
 
-// A Link is a corosync link from Reader to the node Peer. Number is its link number in corosync.conf.
+// A Link is a corosync link from SourceNode to the node Peer. Number is its link number in corosync.conf.
 type Link struct{ Peer, Number string }
 
 // LinkProbes summarizes the probes that the exporter has sent over a Link in the last minute.

@@ -104,7 +104,7 @@ func (s State) IsOffline(name string) bool {
 	return known && !n.Online
 }
 
-// IsKnownOffline reports whether a node is known to be offline. That needs quorum: without it, Reader may be the node that is cut off.
+// IsKnownOffline reports whether a node is known to be offline. That needs quorum: without it, SourceNode may be the node that is cut off.
 func (s State) IsKnownOffline(node string) bool { return s.HasQuorum() && s.IsOffline(node) }
 
 // SilentNode returns the first node that is online, but whose pvestatd reports nothing.

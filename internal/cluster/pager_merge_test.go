@@ -31,7 +31,7 @@ func TestWhoseReportOfAnAbsenceCounts(t *testing.T) {
 	} {
 		tt.own.Node, tt.pager.Node, tt.want.Node = "pve3", "pve3", "pve3"
 		s := State{Absences: []Absence{tt.own}}
-		s.SetPager(&Pager{Absences: []Absence{tt.pager}})
+		s.SetAlertState(&AlertState{Absences: []Absence{tt.pager}})
 		if got := s.AbsenceOf("pve3"); got != tt.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tt.want)
 		}
@@ -41,7 +41,7 @@ func TestWhoseReportOfAnAbsenceCounts(t *testing.T) {
 func TestTheMergeDoesNotChangeTheFactsOfTheTracker(t *testing.T) {
 	tracked := map[string]Continuity{"pve3": StayedInRing}
 	s := State{Continuity: tracked}
-	s.SetPager(&Pager{Sight: Sight{Reset: []string{"pve3"}}})
+	s.SetAlertState(&AlertState{Sight: Sight{Reset: []string{"pve3"}}})
 	if s.Continuity["pve3"] != WasOff || tracked["pve3"] != StayedInRing {
 		t.Errorf("the state has %v, and the tracker %v", s.Continuity, tracked)
 	}

@@ -10,12 +10,12 @@ import (
 
 // A State is a cluster at one moment, as one node sees it. A part that could not be read is nil.
 type State struct {
-	At     time.Time
-	Name   string // of the cluster; "" if it is unknown, or if the node is not in a cluster
-	Reader string // the node from which the state was read; "" if no node with quorum answers
-	Remote bool   // the state is from an exporter that is not on a node: it has no Reader
+	At         time.Time
+	Name       string // of the cluster; "" if it is unknown, or if the node is not in a cluster
+	SourceNode string // the node from which the state was read; "" if no node with quorum answers
+	Remote     bool   // the state is from an exporter that is not on a node: it has no SourceNode
 
-	Quorate  *bool // whether Reader has quorum
+	Quorate  *bool // whether SourceNode has quorum
 	Votes    *pve.Votes
 	Nodes    []Node
 	HA       *pve.HA
@@ -25,16 +25,16 @@ type State struct {
 
 	Normal normal.Settings // see SetNormal; the checks of operations have none, and so excuse nothing
 
-	// SetPager sets the next two fields. Read Pager only to attach or show its alerts: its facts are merged into the state.
-	Pager    *Pager // also nil if the cluster has no pager
-	Observed Observed
+	// SetAlertState sets the next two fields. Read AlertState only to attach or show its alerts: its facts are merged into the state.
+	AlertState *AlertState // also nil if the cluster has no pager
+	Observed   Observed
 
 	Storages []Storage
 	Agents   []pve.HALRM // the last status of each HA agent (LRM), also without quorum; only in the exporter
-	Down     []string    // systemd units of Reader that do not answer: corosync, pve-cluster
+	Down     []string    // systemd units of SourceNode that do not answer: corosync, pve-cluster
 	Answers  []Answer    // what each node reports about itself; nil in the exporter, which reads only its own node
-	Links    []Link      // corosync links of Reader that are down
-	// In the exporter, Halted, Crashed and Disks cover only the node Reader.
+	Links    []Link      // corosync links of SourceNode that are down
+	// In the exporter, Halted, Crashed and Disks cover only the node SourceNode.
 	Halted     []HaltedVM
 	Crashed    []pve.Guest // see AddCrashed
 	LocalPools []LocalPool
@@ -51,22 +51,22 @@ type State struct {
 	Shutdown time.Time                   // when `quorate shutdown` began; zero once the guests have been started again
 	Unread   map[Part]error              // why parts could not be read
 
-	// The next fields come from the exporter's memory of faults (faults.Tracker). SetPager adds to Ended.
+	// The next fields come from the exporter's memory of faults (faults.Tracker). SetAlertState adds to Ended.
 	Absences    []Absence
 	RingChanged time.Time  // when a node last joined or left the corosync ring
 	Ended       []GuestEnd // guests without "Start at boot" that have stopped without a task
 	Missing     []GuestEnd // guests with "Start at boot" that are off, although no task has stopped them
-	NotJoined   bool       // Reader has had no quorum or no pmxcfs since its boot, so no guest has started there
+	NotJoined   bool       // SourceNode has had no quorum or no pmxcfs since its boot, so no guest has started there
 
 	// Continuity has what happened to each node since it was last online. It comes from the tracker and the pager.
 	Continuity map[string]Continuity
 
-	Boots         []Boot         // in the exporter, only that of the node Reader until SetPager adds the others
-	GuestFailures []GuestFailure // in the exporter, only those of the node Reader; see AllGuestFailures
+	Boots         []Boot         // in the exporter, only that of the node SourceNode until SetAlertState adds the others
+	GuestFailures []GuestFailure // in the exporter, only those of the node SourceNode; see AllGuestFailures
 	// LostWith has the lost node of each HA guest that has not run since that loss, by SID. Only an exporter sets it.
 	LostWith map[string]string
 
-	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
+	Probes map[Link]LinkProbes // of the corosync links of SourceNode; only the exporter has them
 
 	Migrations []migration.Progress // filled by a remote exporter, and for `quorate status`, the status page and messages
 
@@ -157,7 +157,7 @@ func (s State) HasQuorum() bool { return s.Quorate != nil && *s.Quorate }
 
 // Watches reports whether the exporter that has read the state judges the guests and storages of a node. An exporter on a node does so
 // only for its own. A remote one does so for all.
-func (s State) Watches(node string) bool { return s.Remote || node == s.Reader }
+func (s State) Watches(node string) bool { return s.Remote || node == s.SourceNode }
 
 // UnreadProblems returns the problem that a part of the state could not be read, as a list with one element.
 func (s State) UnreadProblems(p Part) []Problem {

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/exporter/privsep"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/secure"
 )
 
 // pager returns the Prometheus and the Alertmanager that the status page reads.
-func (p *Program) pager(root *privsep.Client) client.Pager {
-	programs := client.Direct(p.Prometheus, p.Alertmanager)
+func (p *Program) pager(root *privsep.Client) prom.Client {
+	programs := prom.Direct(p.Prometheus, p.Alertmanager)
 	if p.hasOwnPrometheus() { // its jobs and metrics can have other names
 		return programs.WithBundleNames()
 	}
@@ -24,16 +24,16 @@ func (p *Program) pager(root *privsep.Client) client.Pager {
 }
 
 // hasOwnPrometheus reports whether the status page reads the user's own Prometheus. The default address is that of the pager.
-func (p *Program) hasOwnPrometheus() bool { return p.Prometheus != client.Here().Prometheus }
+func (p *Program) hasOwnPrometheus() bool { return p.Prometheus != prom.Here().Prometheus }
 
 // alertFinder returns the client with which the status page reads the alerts. If this node has no pager, that client asks the exporters of
 // the other nodes. It is nil with only a token and the user's own Prometheus: that has the core, whose alerts the verdict does not need.
-func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
+func (p *Program) alertFinder(root *privsep.Client) *prom.Finder {
 	if p.hasOwnPrometheus() && p.Sources.IsRemote() {
 		return nil
 	}
 
-	f := &client.Finder{
+	f := &prom.Finder{
 		Local:    p.pager(root),
 		Expected: func() bool { return p.PagerUnit == "" || Exists(p.PagerUnit) },
 		Members:  func(ctx context.Context) (pve.Members, error) { return call[pve.Members](ctx, root, readMembers) },
@@ -68,7 +68,7 @@ func (p peers) get(ctx context.Context, ip string) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, access.url(ip, client.FinderPath), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, access.url(ip, prom.FinderPath), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/exporter/privsep"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/secure"
 )
 
@@ -37,7 +37,7 @@ func peersWithLogin(t *testing.T, other *httptest.Server) (peers, string) {
 
 func TestOtherExportersAreAskedWithTLSAndTheLoginOfThePager(t *testing.T) {
 	other := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if user, password, _ := r.BasicAuth(); user != secure.PagerUser || password != "secret" || r.URL.Path != client.FinderPath {
+		if user, password, _ := r.BasicAuth(); user != secure.PagerUser || password != "secret" || r.URL.Path != prom.FinderPath {
 			t.Errorf("%s as %q with %q", r.URL, user, password)
 		}
 		http.Redirect(w, r, "/elsewhere", http.StatusFound)

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // wantDeadline checks that a read of a source that hangs ends with its context.
@@ -52,7 +52,7 @@ func TestAHungRelayDoesNotDelayTheScrape(t *testing.T) {
 	t.Cleanup(relay.Close)
 
 	var s Sources
-	s.openPager(client.Pager{Relay: relay.URL, Client: relay.Client(), Timeout: time.Minute})
+	s.openPager(prom.Client{Relay: relay.URL, HTTPClient: relay.Client(), Timeout: time.Minute})
 	wantDeadline(t, "messages", func(ctx context.Context) error { _, err := s.Pager(ctx); return err })
 	wantDeadline(t, "files", func(ctx context.Context) error { _, err := s.PagerFiles(ctx); return err })
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/server"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -54,7 +54,7 @@ func (p *Program) recentHistory(root *privsep.Client, exporterID uint32) *histor
 }
 
 // historySources returns a source for each node: the local pager for this node, and /prometheus of the exporter for each other node.
-func (p peers) historySources(ctx context.Context, members pve.Members, local client.Pager) ([]history.Source, error) {
+func (p peers) historySources(ctx context.Context, members pve.Members, local prom.Client) ([]history.Source, error) {
 	if len(members.Nodes) < 2 {
 		return nil, nil
 	}
@@ -76,7 +76,7 @@ func (p peers) historySources(ctx context.Context, members pve.Members, local cl
 		case n.IP == "":
 			s.Err = errors.New("its address is unknown")
 		default:
-			s.Pager = client.Pager{Prometheus: access.url(n.IP, server.PrometheusPath), Client: access.client}
+			s.Pager = prom.Client{Prometheus: access.url(n.IP, server.PrometheusPath), HTTPClient: access.client}
 		}
 		s.Pager.Timeout = peerAnswerTimeout
 		all = append(all, s)

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/secure"
 )
@@ -24,7 +24,7 @@ func TestOtherPagersAreReadOnlyWithTheLogin(t *testing.T) {
 	defer other.Close()
 	others, ip := peersWithLogin(t, other)
 	members := pve.Members{Nodes: []pve.Member{{Name: "pve2", IP: ip}, {Name: "pve3"}}}
-	sources, err := others.historySources(t.Context(), members, client.Pager{})
+	sources, err := others.historySources(t.Context(), members, prom.Client{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestOtherPagersAreReadOnlyWithTheLogin(t *testing.T) {
 		other.Close()
 	}
 	others.webConfig = ""
-	if _, err := others.historySources(t.Context(), members, client.Pager{}); !errors.Is(err, errNoLogin) {
+	if _, err := others.historySources(t.Context(), members, prom.Client{}); !errors.Is(err, errNoLogin) {
 		t.Errorf("without a login: %v", err)
 	}
 }

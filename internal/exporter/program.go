@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/server"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -281,10 +281,10 @@ func (p *Program) specs(src *Sources, log *slog.Logger) []collector.Spec {
 	return specs
 }
 
-// selfMetrics returns the metrics of this process. id is its value of client.ExporterIDMetric.
+// selfMetrics returns the metrics of this process. id is its value of prom.ExporterIDMetric.
 func selfMetrics(id uint32) prometheus.Gatherer {
 	const help = "A random number for each start of the exporter. The status page finds its own cluster in Prometheus by it."
-	identity := prometheus.NewGauge(prometheus.GaugeOpts{Name: client.ExporterIDMetric, Help: help})
+	identity := prometheus.NewGauge(prometheus.GaugeOpts{Name: prom.ExporterIDMetric, Help: help})
 	identity.Set(float64(id))
 
 	reg := prometheus.NewRegistry()

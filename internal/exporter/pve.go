@@ -88,7 +88,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	if !on("pve") && s.PVENode == nil {
 		return nil
 	}
-	facts := collector.NewPVEFacts(client, members)
+	facts := collector.NewCachedAnswers(client, members)
 	s.Loop(facts.Run)
 	if s.PVENode != nil {
 		s.PVENode.API = client

@@ -126,7 +126,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 	s.Loop(func(ctx context.Context) error { return cluster.Run(ctx, log) })
 
 	if on("pve") {
-		facts := collector.NewPVEFacts(cluster, nil)
+		facts := collector.NewCachedAnswers(cluster, nil)
 		s.Loop(facts.Run)
 		s.PVE = &collector.PVESource{API: cluster, Facts: facts, Remote: cluster, Nodes: &collector.RemoteNodes{URLs: cluster}}
 		s.PVE.Silences = faults.NewSilences(time.Now)

@@ -43,10 +43,10 @@ func TestWithATokenTheEndOfTheTrustedCAAndTheUpdatesAreExported(t *testing.T) {
 	stopped := src.Start(ctx, stop)
 	t.Cleanup(func() { <-stopped })
 
-	var f collector.Facts
+	var f collector.MetricSet
 	testkit.Poll{Every: 100 * time.Millisecond, Limit: 2 * time.Minute}.Eventually(t, func() error {
 		families, err := e.Scrape(ctx, collector.Filter{}).Gather()
-		f = collector.NewFacts(families)
+		f = collector.NewMetricSet(families)
 		if updates := fmt.Sprint(f.By("quorate_updates_pending", "node")); updates != "map[pve1:0 pve2:1 pve3:0]" {
 			return fmt.Errorf("the updates are %s", updates)
 		}

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/pvepage"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/pve/watch"
@@ -142,7 +142,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readDropin:        handler("the configuration of /pve", f.PVE.dropin),
 		readWeb:           handler("the web configuration", config.read),
 		readPagerLogin:    handler("the login of the pager", func() (Login, error) { return ReadLogin(web, f.Probe.Authkey) }),
-		readPagerPassword: handler("the password of the pager", func() (string, error) { return client.ReadPassword(pager.PasswordFile) }),
+		readPagerPassword: handler("the password of the pager", func() (string, error) { return prom.ReadPassword(pager.PasswordFile) }),
 		readOperations:    f.PVE.operationsHandler(m),
 		readAlerts:        f.alertsHandler(m),
 		openFaults0:       f.stateFile("faults.0"),

@@ -18,8 +18,8 @@ import (
 // ReadFailover sets s.Failover, from which the forecast derives where HA guests can restart. s.Nodes and s.Guests must be set already. The
 // configuration is read with one command over SSH, or from the API if that fails.
 func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
-	api := r.Nodes.API(s.Reader)
-	config, err := readFailoverFiles(ctx, r.Nodes.Shell(s.Reader), s.NodeNames())
+	api := r.Nodes.API(s.SourceNode)
+	config, err := readFailoverFiles(ctx, r.Nodes.Shell(s.SourceNode), s.NodeNames())
 	if err != nil {
 		if config, err = pve.ReadFailoverConfig(ctx, api, s.Guests); err != nil {
 			return err
@@ -38,12 +38,12 @@ func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
 func (r StateReader) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, names []string, limit time.Duration) error {
 	overSSH, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	config, err := readFailoverFiles(overSSH, r.Nodes.Shell(s.Reader), s.NodeNames(), guests...)
+	config, err := readFailoverFiles(overSSH, r.Nodes.Shell(s.SourceNode), s.NodeNames(), guests...)
 
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if err != nil {
-		if config, err = pve.ReadStartConfig(limited, r.Nodes.API(s.Reader), guests); err != nil {
+		if config, err = pve.ReadStartConfig(limited, r.Nodes.API(s.SourceNode), guests); err != nil {
 			return err
 		}
 	}
@@ -65,7 +65,7 @@ func onlineOf(s cluster.State, names []string) (online []string) {
 
 // readOffers reads what the nodes in q provide for the guests, such as bridges and devices, and stores that in s.Failover.
 func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Questions) {
-	s.Failover.Offers = pve.ReadOffers(ctx, r.Nodes.API(s.Reader), q)
+	s.Failover.Offers = pve.ReadOffers(ctx, r.Nodes.API(s.SourceNode), q)
 	offers, _ := parallel.Map(q.Nodes, func(node string) (pve.NodeOffer, error) {
 		offer := s.Failover.Nodes[node]
 		if slices.Contains(r.Names, node) && slices.Contains(s.Answering(), node) {

@@ -17,10 +17,10 @@ func (r StateReader) ReadNeedsOfAll(ctx context.Context, s *cluster.State, plann
 		guests[i].Status = pve.StatusStopped // the next start applies the pending changes
 	}
 
-	config, err := readFailoverFiles(ctx, r.Nodes.Shell(s.Reader), s.NodeNames(), guests...)
+	config, err := readFailoverFiles(ctx, r.Nodes.Shell(s.SourceNode), s.NodeNames(), guests...)
 	if err != nil {
 		reachable := slices.DeleteFunc(guests, func(g pve.Guest) bool { return s.IsOffline(g.Node) })
-		if config, err = pve.ReadStartConfig(ctx, r.Nodes.API(s.Reader), reachable); err != nil {
+		if config, err = pve.ReadStartConfig(ctx, r.Nodes.API(s.SourceNode), reachable); err != nil {
 			return err
 		}
 	}

@@ -69,8 +69,8 @@ func knownFirst[T any](all []T, err error) Known[T] {
 
 // An Inventory describes a cluster, or machines that will become one.
 type Inventory struct {
-	Nodes  []Machine // in the order of the targets
-	Reader string    // the node from which the following values were read; "" if none answered
+	Nodes      []Machine // in the order of the targets
+	SourceNode string    // the node from which the following values were read; "" if none answered
 
 	Members Known[pve.Members]
 	Ring    Known[map[string]nodelist.Node] // the node list of corosync.conf, by name; Ring, Totem and QDevice are empty without a cluster
@@ -96,7 +96,7 @@ type Inventory struct {
 
 // A CephFound is the part of an Inventory that describes Ceph. If Ceph is not set up, all values are known and empty.
 type CephFound struct {
-	Reader           string                   // the node from which the values were read; "" without Ceph
+	SourceNode       string                   // the node from which the values were read; "" without Ceph
 	Global           Known[map[string]string] // the section [global] of ceph.conf
 	Mons, Mgrs, MDSs Known[[]pve.CephDaemon]
 	OSDs             Known[[]pve.OSD]
@@ -162,12 +162,12 @@ func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
 	i.Nodes, _ = parallel.Map(targets, func(t Target) (Machine, error) {
 		return readMachine(ctx, t, want), nil // each fact carries its own error
 	})
-	reader, ok := pickReader(ctx, targets, i.Nodes)
+	reader, ok := pickSourceNode(ctx, targets, i.Nodes)
 	if !ok {
 		i.Members = Unknown[pve.Members](errors.New("no node answers"))
 		return i
 	}
-	i.Reader = reader.Name
+	i.SourceNode = reader.Name
 	i.read(ctx, reader)
 	i.readCeph(ctx, reader, targets)
 	i.readLocations(ctx, targets, want)
@@ -177,9 +177,9 @@ func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
 	return i
 }
 
-// pickReader returns the node from which the values of the whole cluster are read. It prefers a node with quorum, then any member of a
+// pickSourceNode returns the node from which the values of the whole cluster are read. It prefers a node with quorum, then any member of a
 // cluster, then any node that answers.
-func pickReader(ctx context.Context, targets []Target, machines []Machine) (Target, bool) {
+func pickSourceNode(ctx context.Context, targets []Target, machines []Machine) (Target, bool) {
 	var names []string
 	for _, t := range targets {
 		names = append(names, t.Name)
@@ -280,7 +280,7 @@ func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
 	}
 
 	c, api, node := &i.Ceph, from.API, from.Name
-	c.Reader = node
+	c.SourceNode = node
 	readTogether(
 		func() { c.Global = known(pve.ReadCephConf(ctx, api, node)) },
 		func() { c.Mons = known(pve.ReadCephDaemons(ctx, api, node, "mon")) },

@@ -74,7 +74,7 @@ func (i *Inventory) ReadLayout(ctx context.Context, targets []Target) {
 	case len(monitors) == 0:
 		i.Layout = CephLayout{Tree: Is(pve.OSDTree{}), DBSize: Is[int64](0), Rules: Is(crush.Rules{}), Stores: Is(map[int]OSDMetadata{}), UUIDs: Is([]string{})}
 	default:
-		i.Layout = readCephLayout(ctx, targets[slices.IndexFunc(targets, func(t Target) bool { return t.Name == i.Ceph.Reader })])
+		i.Layout = readCephLayout(ctx, targets[slices.IndexFunc(targets, func(t Target) bool { return t.Name == i.Ceph.SourceNode })])
 	}
 }
 

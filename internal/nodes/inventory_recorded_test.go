@@ -158,8 +158,8 @@ func TestRecordedClustersAreUnderstood(t *testing.T) {
 					}
 				}
 			}
-			if c.Reader != "pve1" {
-				t.Errorf("read from %q", c.Reader)
+			if c.SourceNode != "pve1" {
+				t.Errorf("read from %q", c.SourceNode)
 			}
 		})
 	}

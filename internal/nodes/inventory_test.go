@@ -100,8 +100,8 @@ func TestCephIsReadFromANodeThatHasIt(t *testing.T) {
 	delete(without, "/nodes/pve1/ceph/status")
 	with["/nodes/pve2/ceph/status"], with["/nodes/pve2/ceph/pool"] = `{}`, `[{"pool_name":"vm"}]`
 	c := TakeInventory(t.Context(), []Target{{Name: "pve1", API: noCephHere{without}}, {Name: "pve2", API: with}}, Want{})
-	if pools := c.Ceph.Pools.Or(nil); c.Reader != "pve1" || len(pools) != 1 || pools[0].Name != "vm" {
-		t.Errorf("told by %s: pools %+v, %v", c.Reader, pools, c.Ceph.Pools.Err())
+	if pools := c.Ceph.Pools.Or(nil); c.SourceNode != "pve1" || len(pools) != 1 || pools[0].Name != "vm" {
+		t.Errorf("told by %s: pools %+v, %v", c.SourceNode, pools, c.Ceph.Pools.Err())
 	}
 }
 
@@ -129,8 +129,8 @@ func TestNodeThatDoesNotAnswerIsAskedTwiceOnly(t *testing.T) {
 	if calls.Load() != 2 {
 		t.Errorf("%d calls", calls.Load())
 	}
-	if c.Reader != "pve1" {
-		t.Errorf("read from %q", c.Reader)
+	if c.SourceNode != "pve1" {
+		t.Errorf("read from %q", c.SourceNode)
 	}
 	if _, ok := c.Nodes[0].Disks.Get(); ok || !strings.Contains(c.Nodes[0].Disks.Err().Error(), "connection refused") {
 		t.Error("the disks of a dead node are known")
@@ -139,8 +139,8 @@ func TestNodeThatDoesNotAnswerIsAskedTwiceOnly(t *testing.T) {
 
 func TestNobodyAnswers(t *testing.T) {
 	c := TakeInventory(t.Context(), []Target{{Name: "pve2", API: broken{&atomic.Int32{}}}}, Want{})
-	if _, ok := c.Members.Get(); ok || c.Reader != "" {
-		t.Errorf("membership %v from %q", c.Members, c.Reader)
+	if _, ok := c.Members.Get(); ok || c.SourceNode != "" {
+		t.Errorf("membership %v from %q", c.Members, c.SourceNode)
 	}
 }
 

@@ -34,12 +34,12 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 		if m.Host.Addresses.Err() == nil {
 			return m, nil
 		}
-		m.Network = known[pve.Network](pve.Interfaces(node).ByName(ctx, set.API(s.Reader)))
+		m.Network = known[pve.Network](pve.Interfaces(node).ByName(ctx, set.API(s.SourceNode)))
 		return m, m.Network.Err()
 	})
 
 	v := *s.Votes // change a copy, because other copies of the state share s.Votes
-	node, guest, err := Locate(ctx, set.Shell(s.Reader), v.Server.Host, machines, s.Guests)
+	node, guest, err := Locate(ctx, set.Shell(s.SourceNode), v.Server.Host, machines, s.Guests)
 	v.Server.Node = node
 	if guest != nil {
 		v.Server.VMID = guest.VMID
@@ -51,7 +51,7 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 }
 
 // readDeviceVotes reads for each online node whether it gets the vote of the quorum device. It does so only if s.Votes is an estimate from
-// the API. Each node has its own connection to the device, and that estimate has checked only the connection of s.Reader.
+// the API. Each node has its own connection to the device, and that estimate has checked only the connection of s.SourceNode.
 func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 	if s.Votes == nil || !s.Votes.Estimated || !s.Votes.QDevice {
 		return
@@ -66,7 +66,7 @@ func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 	}
 
 	for _, n := range s.Nodes {
-		if !n.Online || n.Name == s.Reader {
+		if !n.Online || n.Name == s.SourceNode {
 			continue
 		}
 		switch device, err := pve.ReadQDevice(ctx, set.API(n.Name)); {

@@ -24,7 +24,7 @@ type StateReader struct {
 // Read reads the state of the cluster from the node m.Node. m is the member list that this node has reported. If a part of the state cannot
 // be read, its error is in State.Unread.
 func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
-	s := cluster.State{At: r.Now(), Name: m.Name, Reader: m.Node, Quorate: &m.Quorate, Unread: map[cluster.Part]error{}}
+	s := cluster.State{At: r.Now(), Name: m.Name, SourceNode: m.Node, Quorate: &m.Quorate, Unread: map[cluster.Part]error{}}
 	for _, n := range m.Nodes {
 		s.Nodes = append(s.Nodes, cluster.Node{Name: n.Name, Online: n.Online.V})
 	}
@@ -64,7 +64,7 @@ func (r StateReader) Read(ctx context.Context, m pve.Members) cluster.State {
 
 // readHA sets s.HA, and the HA state of each node.
 func (r StateReader) readHA(ctx context.Context, s *cluster.State) error {
-	ha, err := r.HA(ctx, s.Reader)
+	ha, err := r.HA(ctx, s.SourceNode)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (r StateReader) haByNodeClock(ctx context.Context, node string) (pve.HA, er
 
 // readResources sets the guests, the storages and the resource usage of the nodes from /cluster/resources.
 func (r StateReader) readResources(ctx context.Context, s *cluster.State) error {
-	rows, err := pve.ReadResources(ctx, r.Nodes.API(s.Reader))
+	rows, err := pve.ReadResources(ctx, r.Nodes.API(s.SourceNode))
 	if err != nil {
 		return err
 	}
@@ -144,11 +144,11 @@ func (r StateReader) readResources(ctx context.Context, s *cluster.State) error 
 	return nil
 }
 
-// ReadCeph sets s.Ceph. Not every node needs to have Ceph, so it asks s.Reader first, and then the other online nodes until one has it.
+// ReadCeph sets s.Ceph. Not every node needs to have Ceph, so it asks s.SourceNode first, and then the other online nodes until one has it.
 func (r StateReader) ReadCeph(ctx context.Context, s *cluster.State) error {
-	ask := []string{s.Reader}
+	ask := []string{s.SourceNode}
 	for _, n := range s.Nodes {
-		if n.Online && n.Name != s.Reader && slices.Contains(r.Names, n.Name) {
+		if n.Online && n.Name != s.SourceNode && slices.Contains(r.Names, n.Name) {
 			ask = append(ask, n.Name)
 		}
 	}

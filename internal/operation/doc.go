@@ -5,7 +5,7 @@
 // the error of Refuse before its first change. After that change, it wraps each error with Unfinished.
 //
 // The words of this package:
-//   - A reader is the node whose API answers a request. It is usually a node with quorum, cluster.State.Reader.
+//   - A reader is the node whose API answers a request. It is usually a node with quorum, cluster.State.SourceNode.
 //   - The forecast is the judgement of internal/cluster/forecast on what happens if a node or an OSD fails.
 //   - An accepted risk is one that the user has named with --accept, so that it does not refuse the operation.
 //

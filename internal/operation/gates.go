@@ -122,7 +122,7 @@ func IsCeph(subject string) bool { return subject == "Ceph" }
 
 // TaskReasons returns a reason for each running task that the loss of a node could break: the tasks on that node, and all migrations.
 func (c *Cluster) TaskReasons(ctx context.Context, s cluster.State, node string, accept []string) (reasons Reasons, err error) {
-	tasks, err := c.ClusterTasks(ctx, s.Reader)
+	tasks, err := c.ClusterTasks(ctx, s.SourceNode)
 	for _, t := range tasks {
 		canAffectNode := t.Node == node || IsMigration(t)
 		if t.Runs() && canAffectNode && !IsHarmless(t) {

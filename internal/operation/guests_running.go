@@ -26,7 +26,7 @@ func RunningGuests(ctx context.Context, c *Cluster, s cluster.State) ([]pve.Gues
 		if !n.Online {
 			return nil, nil
 		}
-		return c.RunningOn(ctx, s.Reader, n.Name)
+		return c.RunningOn(ctx, s.SourceNode, n.Name)
 	})
 	return slices.Concat(all...), err
 }

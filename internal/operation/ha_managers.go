@@ -23,7 +23,7 @@ func (c *Cluster) ReadHAManagers(ctx context.Context, s *cluster.State) {
 		if !n.Online || n.Name == s.HA.Master {
 			continue
 		}
-		states[n.Name], _ = pve.ReadServiceState(ctx, c.Nodes.API(s.Reader), n.Name, pve.UnitHAManager)
+		states[n.Name], _ = pve.ReadServiceState(ctx, c.Nodes.API(s.SourceNode), n.Name, pve.UnitHAManager)
 		if states[n.Name] == pve.ServiceRunning {
 			break
 		}
@@ -56,6 +56,6 @@ func (c *Cluster) isManagerStopped(ctx context.Context, s cluster.State, node st
 	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
 	defer cancel()
 
-	state, err := pve.ReadServiceState(ctx, c.Nodes.API(s.Reader), node, pve.UnitHAManager)
+	state, err := pve.ReadServiceState(ctx, c.Nodes.API(s.SourceNode), node, pve.UnitHAManager)
 	return err == nil && state != "" && state != pve.ServiceRunning
 }

@@ -52,7 +52,7 @@ func (m *migrationSampler) sample(ctx context.Context, vmid int, t pve.Task) (mi
 	return migration.Sample{}, false
 }
 
-func (m *migrationSampler) readExporter(ctx context.Context, node string) (collector.Facts, error) {
+func (m *migrationSampler) readExporter(ctx context.Context, node string) (collector.MetricSet, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
 	defer cancel()
 	if _, found := m.exporters[node]; !found {

@@ -70,7 +70,7 @@ func (c *Cluster) AddOwnMaintenance(ctx context.Context, s *cluster.State) error
 		return nil
 	}
 
-	all, err := c.ReadOwnMaintenance(ctx, s.Reader)
+	all, err := c.ReadOwnMaintenance(ctx, s.SourceNode)
 	for i, n := range s.Nodes {
 		isAvailableForHA := n.HA == "" || n.HA == pve.HANodeOnline
 		if isAvailableForHA && slices.Contains(all, n.Name) {

@@ -41,8 +41,8 @@ func TestEstimatedVotesHaveTheConnectionOfEachNodeToTheQuorumDevice(t *testing.T
 			l.TimeOut("")
 
 			s := l.State()
-			if !s.Votes.Estimated || s.Reader != "pve1" {
-				t.Fatalf("%s has read %+v", s.Reader, s.Votes)
+			if !s.Votes.Estimated || s.SourceNode != "pve1" {
+				t.Fatalf("%s has read %+v", s.SourceNode, s.Votes)
 			}
 			for _, node := range l.Cluster.Names {
 				got, err := l.Cluster.LossReasons(t.Context(), s, node)

@@ -28,7 +28,7 @@ func (c *Cluster) readRunningMachines(ctx context.Context, s *cluster.State, gue
 
 	ctx, cancel := context.WithTimeout(ctx, forecastLimit)
 	defer cancel()
-	s.Failover = s.Failover.WithRunningMachines(ctx, c.Nodes.API(s.Reader), guests)
+	s.Failover = s.Failover.WithRunningMachines(ctx, c.Nodes.API(s.SourceNode), guests)
 }
 
 // StartOn returns the forecast of whether a guest can start on another node. It also returns an error if the forecast is unknown

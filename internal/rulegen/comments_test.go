@@ -8,10 +8,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestGeneratedFilesKeepTheCommentsOfTheSource(t *testing.T) {
-	files, err := Generate(Settings{Names: DefaultNames()})
+	files, err := Generate(Settings{Names: metricname.DefaultNames()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +47,7 @@ func TestGeneratedFilesKeepTheCommentsOfTheSource(t *testing.T) {
 }
 
 func TestAParsedFileIsWrittenAsItWas(t *testing.T) {
-	files, err := Generate(Settings{Names: DefaultNames()})
+	files, err := Generate(Settings{Names: metricname.DefaultNames()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +66,7 @@ func TestAParsedFileIsWrittenAsItWas(t *testing.T) {
 func TestCommentsStayAtTheirAlert(t *testing.T) {
 	source := strings.NewReplacer("      - alert:", "      # Too warm.\n      - alert:", "for: 30m", "for: 30m # a warm start").Replace(example)
 	for changedFor, want := range map[string]string{"": "for: 30m # a warm start\n", "1h": "for: 1h\n"} {
-		files, err := generate(sourceOf(source), Settings{Names: DefaultNames(), Changes: map[string]Change{"Hot": {For: changedFor}}})
+		files, err := generate(sourceOf(source), Settings{Names: metricname.DefaultNames(), Changes: map[string]Change{"Hot": {For: changedFor}}})
 		text := files["example.yaml"]
 		if err != nil || !strings.Contains(string(text), want) || !strings.Contains(string(text), "# Too warm.\n      - alert: Hot\n") {
 			t.Errorf("for %q: %v\n%s", changedFor, err, text)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var update = flag.Bool("update", false, "write alerts/rules instead of comparing it")
@@ -16,7 +18,7 @@ var update = flag.Bool("update", false, "write alerts/rules instead of comparing
 const rulesDir = "../../alerts/rules"
 
 func TestRulesAreCurrent(t *testing.T) {
-	want, err := generate(os.DirFS("../../alerts/source"), Settings{Names: DefaultNames()})
+	want, err := generate(os.DirFS("../../alerts/source"), Settings{Names: metricname.DefaultNames()})
 	if err != nil {
 		t.Fatal(err)
 	}

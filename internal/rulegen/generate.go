@@ -13,11 +13,12 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Settings are the user's changes to the shipped rules.
 type Settings struct {
-	Names   Names
+	Names   metricname.Names
 	Changes map[string]Change // by the name of the alert; unknown names change nothing
 }
 
@@ -95,8 +96,8 @@ func newGenerator(files []sourceFile, s Settings) generator {
 		}
 	}
 
-	g.functions["jobs"] = constant(DefaultNames().jobPattern())
-	g.functions["any_job"] = constant(`job=~"` + anyJob + `"`)
+	g.functions["jobs"] = constant(metricname.DefaultNames().JobPattern())
+	g.functions["any_job"] = constant(`job=~"` + metricname.AnyJob + `"`)
 	g.functions["inhibited"] = inhibited
 	g.functions["last_known"] = g.memory.lastKnown
 	g.functions["threshold"] = thresholdFunction(thresholdsOf(files), s.Changes)
@@ -138,14 +139,14 @@ func (g generator) rules(file, interval string, source sourceRule) ([]alerts.Rul
 		if err != nil {
 			return nil, err
 		}
-		rules[i].Expr = g.Names.fromAnyCephJob(g.Names.Query(expr), `"`)
+		rules[i].Expr = g.Names.FromAnyCephJob(g.Names.Query(expr), `"`)
 
 		for _, name := range slices.Sorted(maps.Keys(rule.Annotations)) {
 			text, err := expand(rule.Annotations[name], functions, 0)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
-			rule.Annotations[name] = g.Names.fromAnyCephJob(g.Names.Template(text), "'")
+			rule.Annotations[name] = g.Names.FromAnyCephJob(g.Names.Template(text), "'")
 		}
 	}
 	return rules, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const example = `
@@ -43,7 +44,7 @@ func TestAnAlertIsHeldWithoutData(t *testing.T) {
 	if err != nil && os.Getenv("QUORATE_LAB") != "required" {
 		t.Skipf("%v (Debian package prometheus)", err)
 	}
-	files, err := generate(sourceOf(example), Settings{Names: DefaultNames(), Changes: map[string]Change{"Hot": {For: "1h", Threshold: new(50.0)}}})
+	files, err := generate(sourceOf(example), Settings{Names: metricname.DefaultNames(), Changes: map[string]Change{"Hot": {For: "1h", Threshold: new(50.0)}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,13 +87,13 @@ tests:
 func TestEachForGivesValidRules(t *testing.T) {
 	for _, wait := range []string{"0s", "1ms", "1s", "45s", "1h30m", "1y"} {
 		changes := map[string]Change{}
-		for _, g := range generatedGroups(t, Settings{Names: DefaultNames()}) {
+		for _, g := range generatedGroups(t, Settings{Names: metricname.DefaultNames()}) {
 			for _, r := range g.Rules {
 				changes[r.Alert] = Change{For: wait}
 			}
 		}
 
-		for _, g := range generatedGroups(t, Settings{Names: DefaultNames(), Changes: changes}) {
+		for _, g := range generatedGroups(t, Settings{Names: metricname.DefaultNames(), Changes: changes}) {
 			for _, r := range g.Rules {
 				_, err := parser.NewParser(parser.Options{}).ParseExpr(r.Expr)
 				if err != nil || strings.Contains(r.Expr, "offset 0s") { // Prometheus 2 refuses that
@@ -144,7 +145,7 @@ func TestMistakesInTheSourceAreNamed(t *testing.T) {
 		{"\ngroups:", "\nmacros: [{name: held_up, text: $held_up()}]\nstates: [{group: example, record: 'a:b', expr: $held_up()}]\ngroups:", "a macro calls itself"},
 		{"\ngroups:", "\nstates: [{group: other, record: 'a:b', expr: up}]\ngroups:", `state a:b names the group "other"`},
 	} {
-		_, err := generate(sourceOf(strings.Replace(example, c.old, c.new, 1)), Settings{Names: DefaultNames()})
+		_, err := generate(sourceOf(strings.Replace(example, c.old, c.new, 1)), Settings{Names: metricname.DefaultNames()})
 		if err == nil || !strings.HasPrefix(err.Error(), "alerts/source") || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v, want %s", c.new, err, c.want)
 		}

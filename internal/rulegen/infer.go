@@ -4,11 +4,12 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
 	nodeJobSelector = lazyregexp.New(`\bup\{job="([^"]+)"\}`)
-	allJobsSelector = lazyregexp.New(`\bjob=~"(\w[^"]*)"`) // does not match anyJob
+	allJobsSelector = lazyregexp.New(`\bjob=~"(\w[^"]*)"`) // does not match AnyJob
 
 	// sampleMetric matches the prefix and the name of one metric of each Exporter, and of one that only Quorate has.
 	sampleMetric = lazyregexp.New(`(?:^|[^\w:])(\w*)(ceph_health_status|node_hwmon_temp_celsius|pve_guest_info|pve_cluster_quorum)\{`)
@@ -17,8 +18,8 @@ var (
 // NamesIn takes the expressions of installed rules, and infers the Names for which these rules were generated. A name that cannot be
 // inferred has its value from DefaultNames. readsAllJobs is true if the rules read their metrics from any job, as those of older releases
 // do. The rules read no metric of SmartctlExporter, so only NamesRecord shows whether Beside has it.
-func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
-	n = DefaultNames()
+func NamesIn(expressions []string) (n metricname.Names, readsAllJobs bool) {
+	n = metricname.DefaultNames()
 	text := strings.Join(expressions, "\n")
 	if job := mostFrequent(nodeJobSelector.FindAllStringSubmatch(text, -1)); job != "" {
 		n.NodeJob = job
@@ -39,17 +40,17 @@ func NamesIn(expressions []string) (n Names, readsAllJobs bool) {
 }
 
 // prefixIn infers Names.Prefix and Names.Beside from the text of rules.
-func prefixIn(text string) (prefix string, beside []Exporter) {
-	matches := map[Exporter][][]string{}
+func prefixIn(text string) (prefix string, beside []metricname.Exporter) {
+	matches := map[metricname.Exporter][][]string{}
 	for _, m := range sampleMetric.FindAllStringSubmatch(text, -1) {
-		e := ExporterOf(m[2])
+		e := metricname.ExporterOf(m[2])
 		matches[e] = append(matches[e], m)
 	}
 	if ofOwnMetric := mostFrequent(matches[""]); ofOwnMetric != "" {
 		return ofOwnMetric, nil
 	}
 
-	for _, e := range Exporters() {
+	for _, e := range metricname.Exporters() {
 		if found := mostFrequent(matches[e]); found != "" {
 			prefix = found
 			beside = append(beside, e)

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const (
@@ -80,7 +81,7 @@ func (m *memory) copyOf(name, holdText string, hold time.Duration) string {
 
 // addGroups adds the collected rules to the files, in one new group for each file. The copy of a recorded series goes to the file that
 // records it. The copy of an exported metric goes to the first file that uses it.
-func (m *memory) addGroups(files map[string][]Group, names Names) {
+func (m *memory) addGroups(files map[string][]Group, names metricname.Names) {
 	recordedIn := map[string]string{}
 	for file, groups := range files {
 		for _, group := range groups {
@@ -96,7 +97,7 @@ func (m *memory) addGroups(files map[string][]Group, names Names) {
 		if !isRecorded {
 			file = c.firstCallerFile
 		}
-		c.Expr = names.fromAnyCephJob(names.Query(c.Expr), `"`)
+		c.Expr = names.FromAnyCephJob(names.Query(c.Expr), `"`)
 		byFile[file] = append(byFile[file], Rule{Rule: c.Rule})
 	}
 

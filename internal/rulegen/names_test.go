@@ -14,10 +14,11 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-func otherNames() Names {
-	return Names{NodeJob: "q.nodes", OtherJobs: []string{"q/ceph"}, Prefix: "my_"}
+func otherNames() metricname.Names {
+	return metricname.Names{NodeJob: "q.nodes", OtherJobs: []string{"q/ceph"}, Prefix: "my_"}
 }
 
 func generatedGroups(t *testing.T, s Settings) []alerts.Group {
@@ -37,9 +38,13 @@ func generatedGroups(t *testing.T, s Settings) []alerts.Group {
 	return groups
 }
 
+func isCompatible(name string) bool {
+	return regexp.MustCompile("^" + metricname.CompatibleMetrics + "$").MatchString(name)
+}
+
 // strangers returns the selectors of a query that can match a series of another job, or that lack the prefix. The job pager is that of
 // the relay.
-func strangers(t *testing.T, query string, n Names) (all []string) {
+func strangers(t *testing.T, query string, n metricname.Names) (all []string) {
 	t.Helper()
 	tree, err := parser.NewParser(parser.Options{}).ParseExpr(query)
 	if err != nil {
@@ -59,7 +64,7 @@ func strangers(t *testing.T, query string, n Names) (all []string) {
 			}
 		}
 		isRaw := !strings.Contains(name, ":") && !strings.HasPrefix(name, "ALERTS")
-		lacksPrefix := n.Prefix != "" && compatibleMetric.MatchString(name)
+		lacksPrefix := n.Prefix != "" && isCompatible(name)
 		if isRaw && (!ours || foreign || lacksPrefix) {
 			all = append(all, name)
 		}
@@ -72,11 +77,12 @@ func withoutAnyCephJob(t *testing.T, r alerts.Rule) alerts.Rule {
 	t.Helper()
 	allowed := regexp.MustCompile(`\b((?:up|ceph_\w+|quorate_(?:ceph|source|scrape)_\w+)\{[^{}]*job=~.)\.\+`)
 	shared := regexp.MustCompile(`[^\w:]ceph_\w+\{[^{}]*job=~`)
+	otherCephFilter := regexp.MustCompile(` unless \([\w(]*ceph_\w+\{job!~[^{}]*\}[^{}]* unless on \(cluster, job, instance\) quorate_source_up\{job!~[^{}]*\}\)`)
 	limit := func(text string) string {
 		if len(shared.FindAllString(" "+text, -1)) != len(otherCephFilter.FindAllString(text, -1)) {
 			t.Errorf("%s%s has a metric of Ceph without the filter for other exporters", r.Alert, r.Record)
 		}
-		return allowed.ReplaceAllString(otherCephFilter.ReplaceAllString(text, ""), "${1}"+DefaultNames().jobPattern())
+		return allowed.ReplaceAllString(otherCephFilter.ReplaceAllString(text, ""), "${1}"+metricname.DefaultNames().JobPattern())
 	}
 
 	r.Expr = limit(r.Expr)
@@ -92,7 +98,7 @@ func TestRulesReadOnlyOurJobs(t *testing.T) {
 	literals := regexp.MustCompile(`\{\{.*?\}\}`)
 	comparison := regexp.MustCompile(`eq \S+ "\w+"`)
 
-	for _, n := range []Names{DefaultNames(), otherNames()} {
+	for _, n := range []metricname.Names{metricname.DefaultNames(), otherNames()} {
 		for _, g := range generatedGroups(t, Settings{Names: n}) {
 			for _, r := range g.Rules {
 				want := "[]"
@@ -109,8 +115,8 @@ func TestRulesReadOnlyOurJobs(t *testing.T) {
 				actions := literals.FindAllString(r.Annotations["summary"]+r.Annotations["description"], -1)
 				for _, found := range inTemplate.FindAllString(comparison.ReplaceAllString(strings.Join(actions, " "), ""), -1) {
 					name, matchers, _ := strings.Cut(found, "{")
-					hasJob := strings.Contains(matchers, "job='pager'") || strings.Contains(matchers, "'"+n.NodeJob+"'") || strings.Contains(matchers, n.jobPattern())
-					lacksPrefix := n.Prefix != "" && compatibleMetric.MatchString(name)
+					hasJob := strings.Contains(matchers, "job='pager'") || strings.Contains(matchers, "'"+n.NodeJob+"'") || strings.Contains(matchers, n.JobPattern())
+					lacksPrefix := n.Prefix != "" && isCompatible(name)
 					if !strings.Contains(name, ":") && name != "ceph_daemon" && (!hasJob || lacksPrefix) {
 						t.Errorf("%v: a text of %s has %s", n, r.Alert, found)
 					}
@@ -145,11 +151,11 @@ func TestDashboardsReadOnlyOurJobs(t *testing.T) {
 			}
 
 			checked++
-			for n, renamed := range map[*Names]string{new(DefaultNames()): query, new(otherNames()): otherNames().Query(query)} {
+			for n, renamed := range map[*metricname.Names]string{new(metricname.DefaultNames()): query, new(otherNames()): otherNames().Query(query)} {
 				if renamed == `label_values(quorate_source_up{job=~".+"}, job)` && n.IsDefault() { // the menu that finds our jobs
 					continue
 				}
-				renamed = strings.NewReplacer("$job", n.jobPattern(), "$main_job", n.jobPattern()).Replace(renamed)
+				renamed = strings.NewReplacer("$job", n.JobPattern(), "$main_job", n.JobPattern()).Replace(renamed)
 				if got := strangers(t, times.Replace(variable.ReplaceAllString(renamed, "$1$2")), *n); got != nil {
 					t.Errorf("%s reads %s of other jobs: %s", name, got, renamed)
 				}
@@ -201,7 +207,7 @@ func TestTemplateChangesOnlyItsQueries(t *testing.T) {
 }
 
 func TestNamesThatNeedEscapesAreRefused(t *testing.T) {
-	for _, n := range []Names{{}, {NodeJob: `a"b`}, {NodeJob: "a", OtherJobs: []string{"b|.*"}}, {NodeJob: "a%s"}, {NodeJob: "a", Prefix: "1x"}, {NodeJob: "a", Prefix: "a:"}} {
+	for _, n := range []metricname.Names{{}, {NodeJob: `a"b`}, {NodeJob: "a", OtherJobs: []string{"b|.*"}}, {NodeJob: "a%s"}, {NodeJob: "a", Prefix: "1x"}, {NodeJob: "a", Prefix: "a:"}} {
 		if _, err := Generate(Settings{Names: n}); err == nil {
 			t.Errorf("%q is accepted", n)
 		}
@@ -215,7 +221,7 @@ func TestCommentsAndStringsInARuleOfTheUserAreNoMatchers(t *testing.T) {
 		"pve_up{job=`other`}":          "pve_up{job=`other`}",
 		`sum by (pve_up) (other)`:      `sum by (pve_up) (other)`,
 	} {
-		if got := (Names{NodeJob: "pve"}).OwnQuery(query, func(metric string) bool { return metric == "pve_up" }); got != want {
+		if got := (metricname.Names{NodeJob: "pve"}).OwnQuery(query, func(metric string) bool { return metric == "pve_up" }); got != want {
 			t.Errorf("%q: got %q, want %q", query, got, want)
 		}
 	}

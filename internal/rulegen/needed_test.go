@@ -10,11 +10,12 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func shippedRules(t *testing.T) (all []alerts.Rule) {
 	t.Helper()
-	for _, group := range generatedGroups(t, Settings{Names: DefaultNames()}) {
+	for _, group := range generatedGroups(t, Settings{Names: metricname.DefaultNames()}) {
 		all = append(all, group.Rules...)
 	}
 	return all

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/provision/connect/stack"
 )
@@ -17,12 +17,12 @@ func (r *Run) checkAddresses(ctx context.Context) error {
 	if err := stack.CheckFlags(r.Notify, r.Heartbeat); err != nil {
 		return usage(err.Error())
 	}
-	all, err := relay.Addresses(r.Notify, "", textfile.ReadText)
+	all, err := notify.Addresses(r.Notify, "", textfile.ReadText)
 	if err != nil {
 		return err
 	}
 
-	for _, a := range append(all, relay.Address{URL: r.Heartbeat}) {
+	for _, a := range append(all, notify.Address{URL: r.Heartbeat}) {
 		u, err := url.Parse(a.URL)
 		if err != nil {
 			continue // an e-mail address need not be a URL

@@ -16,7 +16,7 @@ import (
 
 // A Gate judges changes with an Effect by the live state of the cluster. It judges the way of each one as if those before it were made,
 // and the result of all of them together.
-type Gate func(context.Context, Question) (Judgement, error)
+type Gate func(context.Context, Question) (GateResult, error)
 
 // A Question is what a Gate is asked: once for a plan, and again before the changes of each node.
 type Question struct {
@@ -27,14 +27,14 @@ type Question struct {
 	Confirmed []Change // during a run, all changes of the confirmed plan
 }
 
-// A Judgement is the answer of a Gate.
-type Judgement struct {
-	InUse    bool      // a guest runs, or a pool has data
-	Verdicts []Verdict // one for each change
+// A GateResult is the answer of a Gate.
+type GateResult struct {
+	InUse     bool       // a guest runs, or a pool has data
+	Decisions []Decision // one for each change
 }
 
-// A Verdict is what a Gate says about one change.
-type Verdict struct {
+// A Decision is what a Gate says about one change.
+type Decision struct {
 	Impacts   []Impact
 	Refusal   operation.Reasons // none if the change may be made
 	Advice    string            // how to avoid the impacts; it becomes a part of the note
@@ -68,7 +68,7 @@ func (p *Plan) judge(ctx context.Context, steps []Step, opt Options) {
 		return
 	}
 
-	var j Judgement
+	var j GateResult
 	err := wait.Retry(ctx, opt.readPolicy(), func(ctx context.Context) (err error) {
 		j, err = opt.Gate(ctx, Question{Changes: changes, Planned: p.Changes(Create, Update)})
 		return err
@@ -80,7 +80,7 @@ func (p *Plan) judge(ctx context.Context, steps []Step, opt Options) {
 
 	rest := leftOut{steps: steps, opt: opt, read: map[string]StepPlan{}}
 	for i, c := range gated {
-		v := j.Verdicts[i]
+		v := j.Decisions[i]
 		if j.InUse {
 			more, err := rest.reasons(ctx, *c)
 			if err != nil {
@@ -185,7 +185,7 @@ func (r *run) awaitGate(ctx context.Context, s Step, todo []Change, report opera
 		}
 
 		for i, c := range changes {
-			v := j.Verdicts[i]
+			v := j.Decisions[i]
 			if len(v.Refusal) > 0 {
 				refusal = stepError(s, &c, errors.New(v.Refusal.String()))
 				if !v.Temporary {

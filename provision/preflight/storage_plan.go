@@ -62,7 +62,7 @@ func (p storagePlan) addFromFile(want spec.Storage) {
 
 // joins returns whether a machine still has to join the cluster, which replaces its storage.cfg.
 func (p storagePlan) joins(node string) bool {
-	if p.facts == nil || node == p.facts.Reader {
+	if p.facts == nil || node == p.facts.SourceNode {
 		return false
 	}
 	m, _ := p.facts.Node(node)
@@ -95,7 +95,7 @@ func (p storagePlan) addFromMachine(node string, own pve.Storage) {
 	case exists && s.IsFor(node):
 	case exists && (!own.IsOnLocalDisks() || !s.IsOnLocalDisks()): // the node list of the cluster applies
 	case !own.IsOnLocalDisks():
-		lose("it is not a local storage", "add it to spec.storage, or by hand with `pvesm add` on "+p.facts.Reader)
+		lose("it is not a local storage", "add it to spec.storage, or by hand with `pvesm add` on "+p.facts.SourceNode)
 	case alias != "":
 		lose("the cluster has it as storage "+alias, "use storage "+alias)
 	case exists:

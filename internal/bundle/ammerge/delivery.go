@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/examples"
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/relay"
 )
 
 const (
@@ -27,13 +27,13 @@ const (
 // A Delivery sends Quorate's alerts to addresses that are written as for the pagers. Its receivers and routes have the texts and the times
 // of examples/alertmanager.yml. The user's routes send the alerts of a severity that has no address.
 type Delivery struct {
-	Addresses     []relay.Address
+	Addresses     []notify.Address
 	Hostname      string // of the machine with Alertmanager
 	HasMailServer bool   // that machine accepts mail at localhost:25
 }
 
 // CheckAddresses returns an error for an address that Alertmanager cannot send to on any machine.
-func CheckAddresses(all []relay.Address) error {
+func CheckAddresses(all []notify.Address) error {
 	d := &Delivery{Addresses: all, HasMailServer: true}
 	_, err := d.entries(config{}, nil)
 	return err

@@ -18,8 +18,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/relay"
 )
 
 // localMailServer is also the mail server of Debian's sample configuration.
@@ -57,7 +57,7 @@ func (b receiverBuilder) addAddresses() error {
 	return nil
 }
 
-func (b receiverBuilder) addEndpoint(e relay.Endpoint) error {
+func (b receiverBuilder) addEndpoint(e notify.Endpoint) error {
 	switch {
 	case e.SMTP != nil:
 		return b.addSMTP(e.SMTP)

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A Setup describes what a Prometheus scrapes.
 type Setup struct {
-	Names rulegen.Names
+	Names metricname.Names
 	// Targets has all labels of each of Quorate's targets, such as job, cluster and instance.
 	Targets []map[string]string
 	// OthersHave reports whether another exporter has series for a selector. Its metric is "up" or one that Quorate exports. It is nil
@@ -88,9 +88,9 @@ func (s Setup) checkSelector(selector Selector) (kind Kind, repaired Selector) {
 	repaired = selector
 	switch {
 	case selector.acceptsOneOf(jobs):
-	case selector.acceptsNewJobs(), !selector.acceptsOneOf(rulegen.DefaultNames().Jobs()):
+	case selector.acceptsNewJobs(), !selector.acceptsOneOf(metricname.DefaultNames().Jobs()):
 		return 0, selector // the rule is not meant for Quorate's jobs
-	case selector.Metric == "up" && selector.Accepts("job", rulegen.DefaultNames().NodeJob):
+	case selector.Metric == "up" && selector.Accepts("job", metricname.DefaultNames().NodeJob):
 		return ReadsRenamedJob, selector.withoutJobs().withJobs("=~", []string{s.Names.NodeJob})
 	default:
 		kind = ReadsRenamedJob

@@ -11,12 +11,12 @@ import (
 
 	"github.com/prometheus/prometheus/promql/parser"
 
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestRulesGetARepairThatEndsTheFinding(t *testing.T) {
 	s := Setup{
-		Names:   rulegen.Names{NodeJob: "q", OtherJobs: []string{"ceph", "q-ceph"}, Prefix: "my_"},
+		Names:   metricname.Names{NodeJob: "q", OtherJobs: []string{"ceph", "q-ceph"}, Prefix: "my_"},
 		Targets: []map[string]string{{"job": "q", "cluster": "home"}, {"job": "q-ceph", "cluster": "home"}},
 		OthersHave: func(s Selector) bool {
 			return slices.Contains([]string{"up", "ceph_health_status"}, s.Metric) && s.Accepts("job", "ceph")

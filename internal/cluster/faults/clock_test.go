@@ -89,7 +89,7 @@ func TestAStepOfTheClockOfARemoteExporterIsNoRebootAndNoTask(t *testing.T) {
 			{Kind: pve.KindVM, VMID: 101, Name: "stopped", Node: "pve1", Status: "stopped"},
 		}
 
-		run := func() (facts Facts) {
+		run := func() (facts TrackerResult) {
 			own := &OwnGuests{Boot: boot, StartedAll: true, Guests: map[pve.GuestID]OwnGuest{
 				pve.IDOfVM(100): {Stopped: boot.Add(time.Hour), Started: boot.Add(2 * time.Hour)},
 				pve.IDOfVM(101): {OnBoot: true, Stopped: boot.Add(time.Hour)},

@@ -3,7 +3,7 @@
 // them. The package also counts the failures of ports and daemons that fail again and again.
 //
 // A Tracker has three inputs: the corosync ring each second (ObserveRing), and with each scrape the ports and daemons of the node
-// (ObserveParts) and the state of the cluster (Observe). Its output is Facts, which the exporter publishes as metrics and adds to its
+// (ObserveParts) and the state of the cluster (Observe). Its output is a TrackerResult, which the exporter publishes as metrics and adds to its
 // own verdict. The alert rules combine the facts of all nodes, and decide when a fault needs a message.
 //
 // An exporter with only a token has one Tracker for the whole cluster. It has no ring, so the tracker reads the departures from the tasks

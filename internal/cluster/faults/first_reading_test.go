@@ -40,7 +40,7 @@ func TestANewExporterReportsOnlyTheGuestsThatAPowerCutHasLeftOff(t *testing.T) {
 				s.Nodes = []cluster.Node{{Name: "pve1", Online: true}}
 				s.Guests = []pve.Guest{vm}
 				if !way.hasToken {
-					s.Reader = "pve1"
+					s.SourceNode = "pve1"
 				}
 
 				r := Reading{State: s}

@@ -45,7 +45,7 @@ func (g OffGuest) AddTo(s *cluster.State) {
 }
 
 // addGuests adds the facts about guests to f. f.Absences must be set already.
-func (t *Tracker) addGuests(f *Facts, r Reading) {
+func (t *Tracker) addGuests(f *TrackerResult, r Reading) {
 	s := r.State
 	f.ShouldRun = map[pve.GuestID]bool{}
 	for id, g := range t.memory.Guests {
@@ -61,7 +61,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 			})
 		}
 
-		if !s.HasQuorum() && !g.staysOn(s.Reader) { // without quorum, the data about HA guests and guests of other nodes can be outdated
+		if !s.HasQuorum() && !g.staysOn(s.SourceNode) { // without quorum, the data about HA guests and guests of other nodes can be outdated
 			continue
 		}
 		if should, known := g.Own.shouldRun(); r.Own != nil && known {

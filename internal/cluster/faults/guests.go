@@ -75,7 +75,7 @@ const (
 	lockDelay = 75 * time.Second
 	// agentTimeout is the age of its last status at which Proxmox VE calls an HA agent dead.
 	agentTimeout = 30 * time.Second
-	// endedOutageRetention is how long an outage stays in the Facts after its end, so that each Prometheus scrapes that end.
+	// endedOutageRetention is how long an outage stays in the TrackerResult after its end, so that each Prometheus scrapes that end.
 	endedOutageRetention = 10 * time.Minute
 )
 
@@ -229,7 +229,7 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 		}
 
 		g := t.memory.Guests[id]
-		g.Node = r.State.Reader
+		g.Node = r.State.SourceNode
 		all[id] = g
 		if shown, known := r.Own.shownByProcess(id, g); known && r.State.Guests == nil {
 			listed[id] = shown
@@ -257,7 +257,7 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	isRunningCurrent := !g.Ran || hasSettled
 
 	switch {
-	case !online && !g.staysOn(s.Reader):
+	case !online && !g.staysOn(s.SourceNode):
 		return unknown
 	case shown.IsOff() && g.Name == "" && !g.Ran: // it can be a template: without pvestatd, Proxmox VE shows neither that nor the name
 		return unknown
@@ -317,7 +317,7 @@ func (t *Tracker) causeOf(id pve.GuestID, g guest, s status, r Reading) (Cause, 
 		return UnderHA, ""
 	case g.HA != "":
 		return "", reasonNotRequested
-	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At) && !r.knowsEndOf(g, s):
+	case g.Node != r.State.SourceNode && t.isLostWithNode(g, r.State.At) && !r.knowsEndOf(g, s):
 		return NodeLost, ""
 	case g.Own.cause() != "":
 		return g.Own.cause(), ""

@@ -23,7 +23,7 @@ type node struct {
 	ceph     *cluster.Ceph
 	probes   map[string]bool
 	answered map[string]time.Time
-	facts    Facts
+	facts    TrackerResult
 
 	signs     map[string]pve.ShutdownSigns // nil if the tasks cannot be read
 	signReads int
@@ -58,7 +58,7 @@ func (n *node) run(d time.Duration) {
 	for range d / time.Second {
 		n.now = n.now.Add(time.Second)
 		n.tracker.ObserveRing(n.now, n.ring)
-		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(n.ring.Quorate), Guests: n.guests, HA: n.ha, Ceph: n.ceph}
+		s := cluster.State{At: n.now, SourceNode: "pve1", Quorate: new(n.ring.Quorate), Guests: n.guests, HA: n.ha, Ceph: n.ceph}
 		for _, m := range n.ring.Members {
 			s.Nodes = append(s.Nodes, cluster.Node{Name: m.Name, Online: m.Up})
 		}

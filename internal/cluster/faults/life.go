@@ -142,5 +142,5 @@ func (t *Tracker) hasNotJoined(r Reading) bool {
 			return false
 		}
 	}
-	return len(r.State.Running(r.State.Reader)) == 0
+	return len(r.State.Running(r.State.SourceNode)) == 0
 }

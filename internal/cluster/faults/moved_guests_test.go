@@ -45,7 +45,7 @@ func TestWithATokenTheOutageOfAGuestLastsOnItsNextNode(t *testing.T) {
 
 	expect := func(step string, want Cause) {
 		t.Helper()
-		var facts Facts
+		var facts TrackerResult
 		for range 8 {
 			now = now.Add(15 * time.Second)
 			r := Reading{State: cluster.State{At: now, Remote: true, Quorate: new(true), Guests: []pve.Guest{vm}}, Nodes: map[string]RemoteNode{}}

@@ -134,7 +134,7 @@ func TestWithoutCorosyncASignOfLifeMustBeNewerThanTheLoss(t *testing.T) {
 		lifeAfter := func(d time.Duration) cluster.Life {
 			now := n.now.Add(time.Hour + d)
 			nodes := []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2", Online: true}, {Name: "pve3"}}
-			r := Reading{State: cluster.State{At: now, Reader: "pve1", Quorate: new(true), Nodes: nodes}}
+			r := Reading{State: cluster.State{At: now, SourceNode: "pve1", Quorate: new(true), Nodes: nodes}}
 			if sign == "Ceph" {
 				r.State.Ceph = &cluster.Ceph{OSDs: []pve.OSD{{Node: "pve3", Up: true}}}
 			} else {

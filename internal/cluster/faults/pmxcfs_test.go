@@ -21,13 +21,13 @@ func TestGuestsOfANodeThatIsOnlyInCorosync(t *testing.T) {
 		n.probes = map[string]bool{"pve2": true, "pve3": false}
 		lose(n)
 	}
-	answers := &cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}}
-	hasBooted := &cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}, Reset: []string{"pve3"}}}
+	answers := &cluster.AlertState{Sight: cluster.Sight{Answering: []string{"pve3"}}}
+	hasBooted := &cluster.AlertState{Sight: cluster.Sight{Answering: []string{"pve3"}, Reset: []string{"pve3"}}}
 
 	for _, c := range []struct {
 		name   string
 		before func(*node)
-		pager  *cluster.Pager
+		pager  *cluster.AlertState
 		want   string
 	}{
 		{"only the service has stopped", func(*node) {}, nil, "may still run"},
@@ -39,12 +39,12 @@ func TestGuestsOfANodeThatIsOnlyInCorosync(t *testing.T) {
 		n := newNode(t)
 		c.before(n)
 
-		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(true), Guests: n.guests, HA: &pve.HA{}}
+		s := cluster.State{At: n.now, SourceNode: "pve1", Quorate: new(true), Guests: n.guests, HA: &pve.HA{}}
 		s.Nodes = []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2", Online: true}, {Name: "pve3"}}
 		s.SetVotes(&pve.Votes{Present: 3, Expected: 3, Majority: 2, Members: map[string]int{"pve1": 0, "pve2": 0, "pve3": 0}})
 		n.tracker.ObserveRing(n.now, n.ring)
 		n.tracker.Observe(Reading{State: s}).AddTo(&s)
-		s.SetPager(c.pager)
+		s.SetAlertState(c.pager)
 
 		problems, _ := cluster.Sentences(verdict.Problems(s))
 		text := strings.Join(problems, "\n")
@@ -70,7 +70,7 @@ func TestANodeThatBootsWithoutPmxcfsHasNotJoined(t *testing.T) {
 		n := newNode(t)
 		c.before(n)
 
-		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(true), Down: []string{"pve-cluster"}}
+		s := cluster.State{At: n.now, SourceNode: "pve1", Quorate: new(true), Down: []string{"pve-cluster"}}
 		if got := n.tracker.Observe(Reading{State: s, BootWithoutStarts: n.own.Boot}).NotJoined; got != c.want {
 			t.Errorf("after %s: NotJoined is %t", c.name, got)
 		}

@@ -122,8 +122,8 @@ type Reading struct {
 	BootWithoutStarts time.Time // when this node has booted; zero if a guest has started since, or if that is unknown
 }
 
-// Facts are the results of a Tracker after a reading. The exporter publishes them as metrics.
-type Facts struct {
+// A TrackerResult has the results of a Tracker after a reading. The exporter publishes them as metrics.
+type TrackerResult struct {
 	Began       time.Time // when the tracker began to remember; earlier faults are unknown
 	Unsaved     bool
 	QuorumLost  time.Time // when this node lost quorum; zero if it has quorum, or did not see the loss
@@ -142,7 +142,7 @@ type Facts struct {
 }
 
 // Observe updates the memory with a reading, and returns the resulting facts.
-func (t *Tracker) Observe(r Reading) Facts {
+func (t *Tracker) Observe(r Reading) TrackerResult {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.followSetClock(r)
@@ -162,7 +162,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 	t.noteJoin(r)
 	t.endFailures(r)
 
-	f := Facts{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
+	f := TrackerResult{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
 	f.RingChanged = t.memory.RingChanged
 	f.LastSigns = r.lastSigns(t.memory.Absent)
 	t.noteContinuity(r.State, f.Absences)
@@ -174,7 +174,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 }
 
 // AddTo adds the facts that the verdict needs to a state.
-func (f Facts) AddTo(s *cluster.State) {
+func (f TrackerResult) AddTo(s *cluster.State) {
 	s.Absences = f.Absences
 	s.Continuity = f.Continuity
 	s.RingChanged = f.RingChanged

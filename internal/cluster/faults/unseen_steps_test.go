@@ -18,7 +18,7 @@ type site struct {
 	tasks   OwnGuest
 	boots   map[string]time.Time
 	isDown  bool // pve2
-	facts   Facts
+	facts   TrackerResult
 }
 
 func newSite(t *testing.T, reader string, onBoot bool) *site {
@@ -43,7 +43,7 @@ func (s *site) read(d time.Duration) {
 }
 
 func (s *site) reading() Reading {
-	r := Reading{State: cluster.State{At: s.now, Reader: s.reader, Remote: s.reader == "", Quorate: new(true), Guests: []pve.Guest{s.vm}}}
+	r := Reading{State: cluster.State{At: s.now, SourceNode: s.reader, Remote: s.reader == "", Quorate: new(true), Guests: []pve.Guest{s.vm}}}
 	nodes := map[string]RemoteNode{}
 	for name, boot := range s.boots {
 		isOnline := name != "pve2" || !s.isDown

@@ -136,7 +136,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast Guest) Outlook {
 			Next:    "HA tries to restart %s when the node is fenced, which may fail: not all requirements of the start were read",
 		}
 	}
-	if worst.unseen != "" && !f.HasPager() {
+	if worst.unseen != "" && !f.HasAlertState() {
 		// A path or device on the target was not read. Only the target's own exporter can check it, and without a pager its answer is not
 		// available here. So the sentence states the condition.
 		return Outlook{

@@ -13,10 +13,10 @@ func TestTheVerdictUsesWhatTheExportersRemember(t *testing.T) {
 	for want, change := range map[string]func(*cluster.State){
 		"pve1 is offline [for 55s since 11:59:05]": func(s *cluster.State) {
 			s.Absences = []cluster.Absence{{Node: "pve1", Since: s.At.Add(-57 * time.Second), How: cluster.Failed}}
-			s.SetPager(&cluster.Pager{Absences: []cluster.Absence{{Node: "pve1", Start: s.At.Add(-55 * time.Second)}}})
+			s.SetAlertState(&cluster.AlertState{Absences: []cluster.Absence{{Node: "pve1", Start: s.At.Add(-55 * time.Second)}}})
 		},
 		"pve1 is offline [seen for 20s since 11:59:40]": func(s *cluster.State) {
-			s.SetPager(&cluster.Pager{
+			s.SetAlertState(&cluster.AlertState{
 				Absences: []cluster.Absence{{Node: "pve1", Since: s.At.Add(-time.Hour)}},
 				Alerts:   []cluster.Alert{{Code: cluster.NodeDown, Node: "pve1", Since: s.At.Add(-20 * time.Second), OnlySeen: true}},
 			})
@@ -32,7 +32,7 @@ func TestTheVerdictUsesWhatTheExportersRemember(t *testing.T) {
 		"1 HA guest is on pve1, which resets itself if it still runs": func(s *cluster.State) {
 			s.Absences = []cluster.Absence{{Node: "pve1", Life: cluster.Alive}}
 		},
-		"HA may not be able to restart it":      func(s *cluster.State) { s.SetPager(&cluster.Pager{MayStayOff: []string{"vm:100"}}) },
+		"HA may not be able to restart it":      func(s *cluster.State) { s.SetAlertState(&cluster.AlertState{MayStayOff: []string{"vm:100"}}) },
 		"HA restarts it in about 190 s":         func(s *cluster.State) { s.RingChanged = s.At.Add(-10 * time.Second) },
 		"which fails unless Ceph works by then": func(s *cluster.State) { s.Ceph = &cluster.Ceph{Silent: true} },
 	} {

@@ -30,10 +30,10 @@ func affectedGuests(problems []cluster.Problem, guests []GuestCondition) (all []
 	return all
 }
 
-// watchedGuests returns the guests that run on Reader. For a remote state with quorum, it returns those of all online nodes.
+// watchedGuests returns the guests that run on SourceNode. For a remote state with quorum, it returns those of all online nodes.
 func watchedGuests(s cluster.State) (all []pve.Guest) {
 	if !s.Remote {
-		return s.Running(s.Reader)
+		return s.Running(s.SourceNode)
 	}
 
 	for _, g := range s.Guests {
@@ -109,13 +109,13 @@ func GuestsBeforeReset(s cluster.State, node string) []pve.Guest {
 	return s.Running(node)
 }
 
-// isKnownWithoutQuorum reports whether a node is known to run without quorum. A node that Reader does not reach could also be off, or have
+// isKnownWithoutQuorum reports whether a node is known to run without quorum. A node that SourceNode does not reach could also be off, or have
 // quorum with other nodes. So for such a node, the pager must report both that its exporter answers and that the cluster has lost quorum.
 func isKnownWithoutQuorum(s cluster.State, node string) bool {
 	if s.Quorate == nil || *s.Quorate {
 		return false
 	}
-	if n, _ := s.Node(node); n.Online || node == s.Reader {
+	if n, _ := s.Node(node); n.Online || node == s.SourceNode {
 		return true
 	}
 	return slices.Contains(s.Observed.WithoutQuorum, node)

@@ -81,18 +81,18 @@ func addAlert(p *cluster.Problem, a cluster.Alert) {
 
 // withAlerts merges each alert of the pager into the problem or risk that it is about. An alert that matches none becomes a new problem,
 // unless it is inhibited, accepted or outdated.
-func withAlerts(s cluster.State, v Verdict) Verdict {
+func withAlerts(s cluster.State, v Health) Health {
 	for _, part := range []cluster.Part{cluster.PartPager, cluster.PartAlerts} {
 		if s.Unread[part] != nil {
 			v.Problems = append(v.Problems, s.UnreadProblems(part)...)
 		}
 	}
-	if s.Pager == nil {
+	if s.AlertState == nil {
 		return v
 	}
 
 	var onlyInAlerts []cluster.Problem
-	for _, a := range s.Pager.Alerts {
+	for _, a := range s.AlertState.Alerts {
 		if a.Code == cluster.HAFailoverImpossible || a.Code == cluster.CephRebuildImpossible {
 			v.Risks = addForecastAlert(s, v.Risks, a)
 			continue
@@ -120,8 +120,8 @@ func withAlerts(s cluster.State, v Verdict) Verdict {
 
 	v.Problems = append(v.Problems, onlyInAlerts...)
 	v.Problems = append(v.Problems, unnamedGuestProblems(s, v.Problems)...)
-	if s.Pager.Broken != "" {
-		text := "whether alerts are sent or silenced: " + s.Pager.Broken
+	if s.AlertState.Broken != "" {
+		text := "whether alerts are sent or silenced: " + s.AlertState.Broken
 		v.Problems = append(v.Problems, cluster.Problem{
 			Code:     cluster.NotRead,
 			Severity: cluster.Unknown,
@@ -146,7 +146,7 @@ func indexOfReported(problems []cluster.Problem, a cluster.Alert) int {
 func unnamedGuestProblems(s cluster.State, problems []cluster.Problem) (all []cluster.Problem) {
 	named := GuestsNamedBy(problems)
 	var unseen []cluster.Guest
-	for _, seen := range s.Pager.Lost {
+	for _, seen := range s.AlertState.Lost {
 		g, known := s.Guest(seen.VMID)
 		if s.Guests == nil && !s.HasQuorum() && seen.Kind != "" { // after a boot, the API waits for quorum
 			g = pve.Guest{VMID: seen.VMID, Kind: seen.Kind, Name: seen.Name}
@@ -239,13 +239,13 @@ func alertSection(s cluster.State) Section {
 	switch {
 	case s.Unread[cluster.PartPager] != nil, s.Unread[cluster.PartAlerts] != nil:
 		return Section{Title: c.Title, Severity: cluster.Unknown, Text: "unknown"}
-	case s.Pager == nil:
+	case s.AlertState == nil:
 		return Section{}
 	}
 
 	var firing, silenced int
 	var inhibited []string
-	for _, a := range s.Pager.Alerts {
+	for _, a := range s.AlertState.Alerts {
 		switch {
 		case !a.Firing:
 		case a.Inhibited:
@@ -263,10 +263,10 @@ func alertSection(s cluster.State) Section {
 	if silenced > 0 {
 		c.Text += fmt.Sprintf(", %d of them silenced", silenced)
 	}
-	if s.Pager.Node != "" {
-		c.Text += ", read from " + s.Pager.Node
+	if s.AlertState.Node != "" {
+		c.Text += ", read from " + s.AlertState.Node
 	}
-	if s.Pager.Broken != "" {
+	if s.AlertState.Broken != "" {
 		c.Severity = cluster.Worst(c.Severity, cluster.Unknown)
 	}
 
@@ -321,10 +321,10 @@ func mayBeAbout(a cluster.Alert, object string) bool {
 
 // worstAlert returns the most serious firing alert for which matches is true. It considers only warnings and critical alerts.
 func worstAlert(s cluster.State, matches func(cluster.Alert) bool) (worst cluster.Alert, fires bool) {
-	if s.Pager == nil {
+	if s.AlertState == nil {
 		return worst, false
 	}
-	for _, a := range s.Pager.Alerts {
+	for _, a := range s.AlertState.Alerts {
 		isFirstWarning := a.Severity == cluster.Warning && !fires
 		isWorstSoFar := a.Severity == cluster.Critical || isFirstWarning
 		if a.Firing && isWorstSoFar && matches(a) {

@@ -40,7 +40,7 @@ func markIfMaybeOver(s cluster.State, p cluster.Problem, a cluster.Alert) cluste
 
 // isUnconfirmed reports whether the pager has no current data for an alert.
 func isUnconfirmed(s cluster.State, a cluster.Alert) bool {
-	sight := s.Pager.Sight
+	sight := s.AlertState.Sight
 	g, _ := s.GuestByID(a.Guest.ID)
 	node := cmp.Or(a.Node, g.Node)
 	switch {
@@ -71,8 +71,8 @@ func isUnconfirmed(s cluster.State, a cluster.Alert) bool {
 func contradiction(s cluster.State, a cluster.Alert) string {
 	if !s.HasQuorum() {
 		// If no node has quorum, the pager cannot distinguish a dead node from a dead exporter, so NodeDown can fire for a node that runs.
-		runs := a.Node == s.Reader || s.LifeOf(a.Node) == cluster.Alive || s.LifeOf(a.Node) == cluster.Reset
-		if a.Code == cluster.NodeDown && s.Pager.Sight.MissedQuorum && runs {
+		runs := a.Node == s.SourceNode || s.LifeOf(a.Node) == cluster.Alive || s.LifeOf(a.Node) == cluster.Reset
+		if a.Code == cluster.NodeDown && s.AlertState.Sight.MissedQuorum && runs {
 			return a.Node + " runs"
 		}
 		return ""

@@ -26,7 +26,7 @@ func withKeyChecks(more ...cluster.Check) cluster.State {
 
 func TestChecksAboutKeyTypesAreOneWarning(t *testing.T) {
 	s := withKeyChecks()
-	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: "CephKeysInsecure", Severity: cluster.Warning, Firing: true}}})
+	s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: "CephKeysInsecure", Severity: cluster.Warning, Firing: true}}})
 	got := Problems(s)
 	if len(got) != 1 || got[0].Code != "CephKeysInsecure" || got[0].Severity != cluster.Warning || got[0].Runbook == "" {
 		t.Errorf("problems: %+v", got)

@@ -50,7 +50,7 @@ func TestAGuestThatNoExporterSawRunningIsNotCountedAsLost(t *testing.T) {
 	powerOff(&s, "pve3", time.Hour)
 	s.Guests[1].Status = "unknown"
 	s.Guests[2].Status = "unknown"
-	s.SetPager(&cluster.Pager{Ran: []cluster.LastSeen{{VMID: 104, Ran: true}}})
+	s.SetAlertState(&cluster.AlertState{Ran: []cluster.LastSeen{{VMID: 104, Ran: true}}})
 	expectLines(t, s, "1 guest without HA may have been off before the loss: ct:105 (old)", "2 guests")
 }
 
@@ -70,7 +70,7 @@ func TestAGuestWithoutItsHAAgentIsListedOnce(t *testing.T) {
 		s.HA.Services[0].State = state
 		s.HA.Updated = s.At
 		s.HA.LRMs = []pve.HALRM{{Node: "pve1", Updated: s.At.Add(-5 * time.Minute)}}
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.GuestDown, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:100"}, Summary: "It is off", Firing: true}}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.GuestDown, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:100"}, Summary: "It is off", Firing: true}}})
 
 		expectLines(t, s, "critical GuestDown: HA guest vm:100 (web) should be started", "It is off")
 		expectLines(t, s, "the HA agent (pve-ha-lrm) of pve1 does not report", "HA tries")
@@ -91,25 +91,25 @@ func TestAnAlertWithoutCurrentDataIsOnlyTheLastKnownState(t *testing.T) {
 	} {
 		s := named()
 		alert := cluster.Alert{Code: "Any", Topic: topic, Node: "pve2", Severity: cluster.Critical, Summary: "It is broken", Since: s.At, Firing: true}
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{alert}, Sight: cluster.Sight{MissedNodes: []string{"pve3"}}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{alert}, Sight: cluster.Sight{MissedNodes: []string{"pve3"}}})
 		expectLines(t, s, "critical Any: It is broken", "last known")
-		s.Pager.Sight = sight
+		s.AlertState.Sight = sight
 		expectLines(t, s, "critical Any: last known state: It is broken", "since")
 	}
 }
 
 func TestTheStateOutweighsAnOldAlert(t *testing.T) {
 	s := named()
-	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve2", Severity: cluster.Critical, Summary: "Node pve2 is down", Firing: true}}})
+	s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve2", Severity: cluster.Critical, Summary: "Node pve2 is down", Firing: true}}})
 	expectLines(t, s, "warning NodeDown: pve2 is online, but the alert NodeDown has not ended yet", "is down")
 }
 
 func TestTheGuestsOfANodeThatAnswersThePagerAreNotCalledOff(t *testing.T) {
 	s := named()
 	powerOff(&s, "pve3", time.Minute)
-	s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}})
+	s.SetAlertState(&cluster.AlertState{Sight: cluster.Sight{Answering: []string{"pve3"}}})
 	expectLines(t, s, "1 guest without HA may still run", "HA is off")
-	s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}, Reset: []string{"pve3"}}})
+	s.SetAlertState(&cluster.AlertState{Sight: cluster.Sight{Answering: []string{"pve3"}, Reset: []string{"pve3"}}})
 	expectLines(t, s, "1 guest without HA is off", "may still run")
 }
 
@@ -142,7 +142,7 @@ func TestAnExporterThatMissedALossDoesNotTrustItsOldStatus(t *testing.T) {
 func TestANodeWithoutQuorumDoesNotCallItselfDown(t *testing.T) {
 	s := named()
 	s.Quorate = new(false)
-	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve1", Summary: "Node pve1 went down"}}, Sight: cluster.Sight{MissedQuorum: true}})
+	s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.NodeDown, Node: "pve1", Summary: "Node pve1 went down"}}, Sight: cluster.Sight{MissedQuorum: true}})
 	expectLines(t, s, "pve1 runs, but the alert NodeDown has not ended yet", "went down")
 }
 
@@ -160,10 +160,12 @@ func TestOneNodeWithMostVotesIsAMajority(t *testing.T) {
 
 func TestASignOfLifeMustBeNewerThanTheLoss(t *testing.T) {
 	for name, add := range map[string]func(*cluster.State){
-		"Ceph":     func(s *cluster.State) { s.Ceph.MonNodes = append(s.Ceph.MonNodes, "pve3") },
-		"a scrape": func(s *cluster.State) { s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}}) },
+		"Ceph": func(s *cluster.State) { s.Ceph.MonNodes = append(s.Ceph.MonNodes, "pve3") },
+		"a scrape": func(s *cluster.State) {
+			s.SetAlertState(&cluster.AlertState{Sight: cluster.Sight{Answering: []string{"pve3"}}})
+		},
 		"a rule": func(s *cluster.State) {
-			s.SetPager(&cluster.Pager{Absences: []cluster.Absence{{Node: "pve3", Life: cluster.Alive}}})
+			s.SetAlertState(&cluster.AlertState{Absences: []cluster.Absence{{Node: "pve3", Life: cluster.Alive}}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -23,7 +23,7 @@ type GuestCondition struct {
 	Condition
 }
 
-// GuestConditions returns the state of each guest that is not a template. It takes the problems of the Verdict, so that the two agree.
+// GuestConditions returns the state of each guest that is not a template. It takes the problems of the Health, so that the two agree.
 func GuestConditions(s cluster.State, problems []cluster.Problem) []GuestCondition {
 	s = s.WithLostGuests()
 	affected := map[string]cluster.Problem{}
@@ -176,7 +176,7 @@ func daemonCondition(s cluster.State, daemon, node, text string) Condition {
 	return Condition{cluster.OK, text}
 }
 
-// LinkCondition returns the state of a corosync link that Reader has to a peer.
+// LinkCondition returns the state of a corosync link that SourceNode has to a peer.
 func LinkCondition(s cluster.State, l cluster.Link) Condition {
 	if slices.Contains(s.Links, l) {
 		if s.IsOffAsSpare(l.Peer) {
@@ -188,7 +188,7 @@ func LinkCondition(s cluster.State, l cluster.Link) Condition {
 		return Condition{cluster.Warning, "down"}
 	}
 	aboutLinks := func(a cluster.Alert) bool {
-		mayBeThisLink := a.Node == l.Peer || a.Node == s.Reader || a.Node == ""
+		mayBeThisLink := a.Node == l.Peer || a.Node == s.SourceNode || a.Node == ""
 		return strings.HasPrefix(string(a.Code), "CorosyncLink") && mayBeThisLink && mayBeAbout(a, l.Number)
 	}
 	if _, fires := worstAlert(s, aboutLinks); fires {
@@ -201,7 +201,7 @@ func LinkCondition(s cluster.State, l cluster.Link) Condition {
 }
 
 // RootSeverity returns the severity of the problem or risk of a node's root file system, or "" if it has none.
-func (v Verdict) RootSeverity(node string) cluster.Severity {
+func (v Health) RootSeverity(node string) cluster.Severity {
 	isRoot := func(p cluster.Problem) bool { return p.Subject == node && p.Object == cluster.RootStorage }
 	p, found := lookup.First(v.Problems, isRoot)
 	if !found {

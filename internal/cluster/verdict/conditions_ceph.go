@@ -49,8 +49,8 @@ func PoolCondition(s cluster.State, pgs PoolPGs) Condition {
 	return Condition{cluster.OK, "active"}
 }
 
-// CephNetworkCondition returns the state of a node's connection to a Ceph network, as Reader sees it. own is what Reader reports about that
-// network, and problems are those of the Verdict.
+// CephNetworkCondition returns the state of a node's connection to a Ceph network, as SourceNode sees it. own is what SourceNode reports about that
+// network, and problems are those of the Health.
 func CephNetworkCondition(s cluster.State, own cluster.Network, node string, problems []cluster.Problem) Condition {
 	isDown := func(node string) bool { return isCutOff(problems, node, own.Name) }
 	peer, probed := lookup.First(own.Peers, func(p cluster.NetworkPeer) bool { return p.Node == node })

@@ -1,6 +1,6 @@
 // Package verdict says what is wrong with a cluster.State now, and presents that to people.
 //
-// Of returns the Verdict, which lists all problems and risks. It takes four steps:
+// Of returns the Health, which lists all problems and risks. It takes four steps:
 //
 //  1. Find the problems that the state shows. Each subject has a function, which ownProblems calls.
 //  2. Add the risks: those of package forecast, and those of ownRisks.

@@ -37,7 +37,7 @@ func objectOf(s cluster.State, p cluster.Problem) normal.Object {
 	if g, isGuest := s.GuestByID(p.Subject); isGuest {
 		o = cluster.GuestObject(g)
 	}
-	if _, isNode := s.Node(p.Subject); isNode || p.Subject == s.Reader {
+	if _, isNode := s.Node(p.Subject); isNode || p.Subject == s.SourceNode {
 		o.Node = p.Subject
 	}
 
@@ -104,7 +104,7 @@ func mistakeProblems(s cluster.State) []cluster.Problem {
 	return []cluster.Problem{{
 		Code:     cluster.QuorateSourceDown,
 		Severity: cluster.Warning,
-		Subject:  cmp.Or(s.Reader, "exporter"),
+		Subject:  cmp.Or(s.SourceNode, "exporter"),
 		Object:   normal.Source,
 		Text:     s.Normal.Mistake.Text,
 		Next:     "the exporter keeps its last good settings until you correct that",

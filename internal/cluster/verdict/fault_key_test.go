@@ -26,18 +26,18 @@ func firingAlert(code cluster.Code, pairs string) cluster.Alert {
 func TestEachLostDiskHasItsOwnOSDAsEffect(t *testing.T) {
 	for _, reader := range []string{"pve1", "pve2"} {
 		s := inCeph()
-		s.Reader = reader
+		s.SourceNode = reader
 		s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: 3, Node: "pve1", In: true})
 		stopOSD(&s, 0)
 		if reader == "pve1" {
 			s.Disks = []cluster.Disk{{Node: "pve1", Serial: "A", Use: "osd.0", Lost: true}, {Node: "pve1", Serial: "B", Use: "osd.3", Lost: true}}
 		}
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{
 			firingAlert(cluster.DiskLost, "node=pve1;serial=A;use=osd.0"),
 			firingAlert(cluster.DiskLost, "node=pve1;serial=B;use=osd.3"),
 		}})
 
-		for _, a := range s.Pager.Alerts {
+		for _, a := range s.AlertState.Alerts {
 			effects := strings.Join(StoryOf(s, a).Lines, "; ")
 			if !strings.Contains(effects, a.DiskUse) || strings.Count(effects, "osd.") != 1 {
 				t.Errorf("read on %s, the effects of the disk of %s are: %s", reader, a.DiskUse, effects)
@@ -123,7 +123,7 @@ func TestASilenceAndAStartStayWithTheirObject(t *testing.T) {
 		a := firingAlert(tt.code, tt.labels)
 		a.Silenced = true
 		a.Since = s.At.Add(-240 * time.Hour)
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{a}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{a}})
 
 		var got []string
 		v := Of(s)
@@ -142,7 +142,7 @@ func TestAMutedCheckHidesOnlyItsOwnAlert(t *testing.T) {
 	s := named()
 	s.Ceph.Checks = []cluster.Check{{Code: "MUTED", Muted: true}}
 	for name, want := range map[string]int{"MUTED": 0, "OTHER": 1} {
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{firingAlert(cluster.CephHealthWarning, "name="+name)}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{firingAlert(cluster.CephHealthWarning, "name="+name)}})
 		if len(Problems(s)) != want {
 			t.Errorf("with an alert for %s:%s", name, lines(s))
 		}

@@ -44,7 +44,7 @@ func TestAnAcceptedRiskStaysVisible(t *testing.T) {
 	} {
 		s := clustertest.WithGuest("scsi0: thin:a", map[string]string{pve.AcceptedFile: accepted})
 		if len(want) > 1 {
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.HAFailoverImpossible, Severity: cluster.Warning, Guest: cluster.Guest{ID: "vm:100"}, Firing: true}}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.HAFailoverImpossible, Severity: cluster.Warning, Guest: cluster.Guest{ID: "vm:100"}, Firing: true}}})
 		}
 		if got := risks(s); !slices.Equal(got, want) {
 			t.Errorf("%q: got %q, want %q", accepted, got, want)

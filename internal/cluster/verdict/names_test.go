@@ -18,7 +18,7 @@ func TestTheProblemOfAnAlertNamesItsGuestOnce(t *testing.T) {
 		"The migration waits for the backup of vm:1000": "vm:100 (web): The migration waits for the backup of vm:1000",
 	} {
 		s := named()
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{
 			{Code: "MigrationNotConverging", Severity: cluster.Warning, Guest: cluster.Guest{ID: "vm:100"}, Summary: summary, Firing: true},
 		}})
 
@@ -44,7 +44,7 @@ func TestTheProblemOfAnHAGuestWithoutANodeIsAWholeSentence(t *testing.T) {
 		s := named()
 		powerOff(&s, "pve3", 10*time.Minute)
 		s.HA.Services = []pve.HAService{{SID: "vm:104", Known: tt.state != "", State: tt.state, Requested: pve.HARequestStarted}}
-		s.SetPager(&cluster.Pager{Alerts: tt.alerts})
+		s.SetAlertState(&cluster.AlertState{Alerts: tt.alerts})
 
 		expectLines(t, s, tt.want, " on  ")
 	}

@@ -10,7 +10,7 @@ import (
 
 func TestANodeWithoutPmxcfsDoesNotCountItselfAsOnline(t *testing.T) {
 	s := named()
-	s.Reader = "pve1"
+	s.SourceNode = "pve1"
 	s.Down = []string{cluster.ClusterService}
 
 	got := nodeSection(s)
@@ -24,9 +24,9 @@ func TestAHungPmxcfsIsAProblemOnOtherNodes(t *testing.T) {
 	const summary = "pve-cluster does not work on node pve3"
 	for _, firing := range []bool{false, true} {
 		s := named()
-		s.Reader = "pve1"
+		s.SourceNode = "pve1"
 		alert := cluster.Alert{Code: cluster.NodeClusterServiceDown, Severity: cluster.Critical, Topic: "quorum", Node: "pve3", Summary: summary, Since: s.At, Firing: firing}
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{alert}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{alert}})
 
 		got := Of(s).Problems
 		if !slices.ContainsFunc(got, func(p cluster.Problem) bool { return p.Text == summary && p.Severity == cluster.Critical }) {
@@ -37,7 +37,7 @@ func TestAHungPmxcfsIsAProblemOnOtherNodes(t *testing.T) {
 
 func TestTheStoryReplacesTheDescriptionOfADeadPmxcfs(t *testing.T) {
 	s := named()
-	s.Reader = "pve1"
+	s.SourceNode = "pve1"
 	s.Nodes[2].Online = false
 	s.Nodes[2].OnlyInCorosync = true
 

@@ -43,9 +43,9 @@ func silentCephProblem(s cluster.State) cluster.Problem {
 		return p
 	}
 
-	// A network fault of Reader alone explains the silence only if no other node was asked. That is so in the exporter, whose state has no
+	// A network fault of SourceNode alone explains the silence only if no other node was asked. That is so in the exporter, whose state has no
 	// Answers. A command asks all nodes, so only an outage of the whole network explains it there.
-	cause := networkCauseOn(s, s.Reader, publicNetworkOnly)
+	cause := networkCauseOn(s, s.SourceNode, publicNetworkOnly)
 	isOnlyReaderAsked := s.Answers == nil
 	isReaderCutOff := cause.Code != "" && isOnlyReaderAsked
 	if cause.Code == cluster.CephNetworkOutage || isReaderCutOff {

@@ -18,7 +18,7 @@ func failedFailoverFrom(s cluster.State, v pve.HAService) string {
 		return from
 	case !shouldRun, !inError:
 		return ""
-	case s.LostWith != nil, s.HasPager(): // the exporters have watched the guest, which is better evidence than one state
+	case s.LostWith != nil, s.HasAlertState(): // the exporters have watched the guest, which is better evidence than one state
 		return s.LostWith[v.SID]
 	}
 	return pve.RecoveredFrom(*s.HA, v)

@@ -15,13 +15,13 @@ func TestAFailedFailoverIsAnEffectOfItsLostNode(t *testing.T) {
 		inError   = failed + "it is in state error on pve1 (its start on pve1 failed, class of the error: storage)"
 		unrelated = "\ncritical HAServiceError: HA guest vm:100 (web) is in state error on pve1"
 	)
-	pager := &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.HAFailoverFailed, Severity: cluster.Critical, Node: "pve3", Guest: cluster.Guest{ID: "vm:100"}, Firing: true}}}
+	pager := &cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.HAFailoverFailed, Severity: cluster.Critical, Node: "pve3", Guest: cluster.Guest{ID: "vm:100"}, Firing: true}}}
 	watched := map[string]string{"vm:100": "pve3"}
 
 	for name, tt := range map[string]struct {
 		state    pve.HAState
 		lostWith map[string]string
-		pager    *cluster.Pager
+		pager    *cluster.AlertState
 		want     string
 	}{
 		"only the status of the lost LRM shows it": {state: "error", want: inError},
@@ -38,7 +38,7 @@ func TestAFailedFailoverIsAnEffectOfItsLostNode(t *testing.T) {
 		s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
 		s.GuestFailures = []cluster.GuestFailure{cluster.NewGuestFailure("qemu/100", "pve1", "storage", s.At)}
 		s.LostWith = tt.lostWith
-		s.SetPager(tt.pager)
+		s.SetAlertState(tt.pager)
 
 		if got := lines(s); !strings.Contains(got, tt.want) {
 			t.Errorf("%s: %s\nwant %s", name, got, tt.want)
@@ -53,7 +53,7 @@ func TestAGuestInStateErrorIsListedOnce(t *testing.T) {
 		s.HA.Services = []pve.HAService{{SID: "vm:100", Known: true, Node: "pve1", State: "error", Requested: pve.HARequestStarted}}
 		s.SetGuests([]pve.Guest{{VMID: 100, Kind: "qemu", Name: "web", Node: "pve1", Status: "stopped"}})
 		s.LostWith = lostWith
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{
 			{Code: cluster.GuestDown, Severity: cluster.Critical, Node: "pve1", Guest: cluster.Guest{ID: "vm:100"}},
 		}})
 
@@ -116,7 +116,7 @@ func TestAFailedFailoverStaysOneProblemWithItsTimeWhileItsGuestIsDisabled(t *tes
 	inError.Node = ""
 	inError.Inhibited = true
 	inError.Since = lostAt.Add(8 * time.Minute)
-	s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{failover, inError}})
+	s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{failover, inError}})
 
 	got := Of(s).Problems
 	if len(got) != 1 || got[0].Code != cluster.HAFailoverFailed || !got[0].Since.Equal(lostAt) {

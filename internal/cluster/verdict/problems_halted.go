@@ -58,7 +58,7 @@ func haltProblems(s cluster.State) (all []cluster.Problem) {
 			p.Code = cluster.VMStoppedByError
 			p.Text = fmt.Sprintf("QEMU has stopped %s with the status %s", g, vm.Status)
 			p.Next = "it does not continue by itself"
-		case vm.AfterMigration > MaxResumeTime && !s.HasPager():
+		case vm.AfterMigration > MaxResumeTime && !s.HasAlertState():
 			// This case applies only without a pager. With one, its alert reports the VM instead, because only the alert rules know whether
 			// the VM ran before the migration.
 			p.Code = cluster.VMPausedAfterMigration

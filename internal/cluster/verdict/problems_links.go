@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// linkProblems returns the problems of corosync links that are down between Reader and an online node.
+// linkProblems returns the problems of corosync links that are down between SourceNode and an online node.
 func linkProblems(s cluster.State) (all []cluster.Problem) {
 	for _, l := range s.Links {
 		if peer, _ := s.Node(l.Peer); !peer.Online {
@@ -25,7 +25,7 @@ func linkProblem(s cluster.State, l cluster.Link) cluster.Problem {
 	node := brokenEnd(s, l)
 	p := cluster.Problem{Code: cluster.CorosyncLinkDown, Severity: cluster.Warning, Subject: node, Object: l.Number}
 	p.Text = fmt.Sprintf("corosync link %s to %s is down", l.Number, node)
-	if node == s.Reader {
+	if node == s.SourceNode {
 		p.Text = fmt.Sprintf("corosync link %s of %s is down", l.Number, node)
 	}
 	if fault := linkFault(s, node, l); fault != "" {
@@ -38,18 +38,18 @@ func linkProblem(s cluster.State, l cluster.Link) cluster.Problem {
 }
 
 // brokenEnd returns the node that is at fault for a link that is down. If one end has no working port for the link, that end is at fault.
-// If Reader has several peers and reaches none of them on this link, Reader is at fault. In all other cases the peer is.
+// If SourceNode has several peers and reaches none of them on this link, SourceNode is at fault. In all other cases the peer is.
 func brokenEnd(s cluster.State, l cluster.Link) string {
 	switch {
 	case linkFault(s, l.Peer, l) != "":
 		return l.Peer
-	case linkFault(s, s.Reader, l) != "":
-		return s.Reader
+	case linkFault(s, s.SourceNode, l) != "":
+		return s.SourceNode
 	}
 
 	unreached := 0
 	for _, n := range s.Nodes {
-		if !n.Online || n.Name == s.Reader || linkFault(s, n.Name, l) != "" {
+		if !n.Online || n.Name == s.SourceNode || linkFault(s, n.Name, l) != "" {
 			continue
 		}
 		if !slices.Contains(s.Links, cluster.Link{Peer: n.Name, Number: l.Number}) {
@@ -59,7 +59,7 @@ func brokenEnd(s cluster.State, l cluster.Link) string {
 	}
 
 	if unreached > 1 {
-		return s.Reader
+		return s.SourceNode
 	}
 	return l.Peer
 }

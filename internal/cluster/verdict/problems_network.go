@@ -179,11 +179,11 @@ func hasCutOffAlert(s cluster.State, node, network string) bool {
 	})
 }
 
-// hasNoLinkTo reports whether all corosync links from Reader to a node are down.
+// hasNoLinkTo reports whether all corosync links from SourceNode to a node are down.
 func hasNoLinkTo(s cluster.State, node string) bool {
 	links := 0
 	for _, n := range s.Networks {
-		if n.Node == s.Reader && strings.HasPrefix(n.Name, cluster.CorosyncNetwork) {
+		if n.Node == s.SourceNode && strings.HasPrefix(n.Name, cluster.CorosyncNetwork) {
 			links++
 		}
 	}

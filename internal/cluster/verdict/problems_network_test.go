@@ -13,7 +13,7 @@ import (
 
 // networkState has three nodes with one OSD each, which reach each other on Ceph's network.
 func networkState() *cluster.State {
-	s := &cluster.State{Reader: "pve1", Quorate: new(true), Ceph: &cluster.Ceph{Health: "HEALTH_OK"}}
+	s := &cluster.State{SourceNode: "pve1", Quorate: new(true), Ceph: &cluster.Ceph{Health: "HEALTH_OK"}}
 	names := []string{"pve1", "pve2", "pve3"}
 	for i, name := range names {
 		s.Nodes = append(s.Nodes, cluster.Node{Name: name, Online: true})
@@ -61,7 +61,7 @@ func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
 		{"the page of another node has the cause from the pager", func(s *cluster.State) {
 			cutOff(s)
 			s.Networks = s.Networks[:1]
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.CephNetworkDown, Node: "pve2", Network: cluster.CephPublicNetwork, Reason: "eno2 has no carrier", Firing: true}}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.CephNetworkDown, Node: "pve2", Network: cluster.CephPublicNetwork, Reason: "eno2 has no carrier", Firing: true}}})
 		}, pulled},
 		{"a driver hangs, and a disk fails elsewhere", func(s *cluster.State) {
 			cutOff(s)

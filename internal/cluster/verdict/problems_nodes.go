@@ -17,7 +17,7 @@ func readerName(s cluster.State) string {
 	if s.Remote {
 		return "the node that answers"
 	}
-	return cmp.Or(s.Reader, "this node")
+	return cmp.Or(s.SourceNode, "this node")
 }
 
 func quorumLost() cluster.Cause {
@@ -38,7 +38,7 @@ func causeOn(s cluster.State, node string) cluster.Cause {
 	return nodeDown(node)
 }
 
-// serviceProblems returns a problem for corosync and for pve-cluster if they do not answer on Reader. Without them, Reader has no quorum or
+// serviceProblems returns a problem for corosync and for pve-cluster if they do not answer on SourceNode. Without them, SourceNode has no quorum or
 // cannot read the cluster.
 func serviceProblems(s cluster.State) (all []cluster.Problem) {
 	for _, unit := range s.Down {
@@ -88,7 +88,7 @@ func nextWithoutQuorum(s cluster.State) string {
 	return strings.Join(parts, ", and ")
 }
 
-// notJoinedProblems returns a problem if Reader has had no quorum since its boot, as after a reset by its watchdog. It names no guests,
+// notJoinedProblems returns a problem if SourceNode has had no quorum since its boot, as after a reset by its watchdog. It names no guests,
 // because the API does not start without quorum, and HA may have moved them.
 func notJoinedProblems(s cluster.State) []cluster.Problem {
 	if !s.NotJoined || s.Quorate == nil {
@@ -207,7 +207,7 @@ func nodeProblems(s cluster.State) (all []cluster.Problem) {
 	return all
 }
 
-// lacksMajority reports whether the partition of Reader has at most half of all votes. It can still have quorum, for example after `pvecm
+// lacksMajority reports whether the partition of SourceNode has at most half of all votes. It can still have quorum, for example after `pvecm
 // expected 1`. The nodes that it shows as offline can then be running, with a quorum of their own.
 func lacksMajority(s cluster.State) bool {
 	if s.Votes == nil {
@@ -300,13 +300,13 @@ func answerProblems(s cluster.State) (all []cluster.Problem) {
 		case a.API && a.Cluster != s.Name:
 			p.Code = cluster.NodeInOtherCluster
 			p.Text = a.Node + " belongs to " + cluster.Named(a.Cluster)
-		case a.API && s.Reader != "" && !*a.Quorate:
+		case a.API && s.SourceNode != "" && !*a.Quorate:
 			p.Code = cluster.NodeCorosyncDown
 			p.Text = fmt.Sprintf("%s still runs, but has no quorum and reaches only %s; check `systemctl status corosync` on this node",
 				a.Node, strings.Join(a.Reaches, ", "))
-		case a.API && s.IsOffline(a.Node) && !slices.Contains(a.Reaches, s.Reader):
+		case a.API && s.IsOffline(a.Node) && !slices.Contains(a.Reaches, s.SourceNode):
 			p = cluster.Problem{Code: cluster.ClusterSplitView, Severity: cluster.Critical, Subject: a.Node}
-			p.Text = fmt.Sprintf("%s does not reach %s, and both have quorum", a.Node, s.Reader)
+			p.Text = fmt.Sprintf("%s does not reach %s, and both have quorum", a.Node, s.SourceNode)
 			p.Next = "each part can start the same guests and destroy their disks"
 		case a.API || s.IsOffline(a.Node):
 			continue

@@ -11,9 +11,9 @@ import (
 // other nodes have only the alert.
 func lacksClusterService(s cluster.State, n cluster.Node) bool {
 	switch {
-	case n.Name == s.Reader && slices.Contains(s.Down, cluster.ClusterService):
+	case n.Name == s.SourceNode && slices.Contains(s.Down, cluster.ClusterService):
 		return true
-	case n.Online && s.HasPager():
+	case n.Online && s.HasAlertState():
 		return slices.Contains(s.Observed.WithoutClusterService, n.Name)
 	}
 	return n.OnlyInCorosync

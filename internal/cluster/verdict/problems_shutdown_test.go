@@ -33,7 +33,7 @@ func TestAShutdownNeedsAWitnessAndNoContradiction(t *testing.T) {
 	for name, change := range map[string]func(*cluster.State){
 		"nobody has seen it leave": func(s *cluster.State) { s.Absences[0].How = "" },
 		"another exporter saw a failure": func(s *cluster.State) {
-			s.SetPager(&cluster.Pager{Absences: []cluster.Absence{{Node: "pve3", How: cluster.Failed}}})
+			s.SetAlertState(&cluster.AlertState{Absences: []cluster.Absence{{Node: "pve3", How: cluster.Failed}}})
 		},
 		"the node still runs": func(s *cluster.State) { s.Absences[0].Life = cluster.Alive },
 	} {
@@ -65,7 +65,9 @@ func TestNoTaskIsBlamedOnlyForAGuestThatHasRunSinceTheBoot(t *testing.T) {
 		{"started before the boot", started(2 * time.Hour), off},
 		{"missing since long after the boot", missing(5 * time.Minute), noTask},
 		{"missing since the boot", missing(58 * time.Minute), off},
-		{"off for the pager", func(s *cluster.State) { s.SetPager(&cluster.Pager{Lost: []cluster.LastSeen{{VMID: 105, Ran: true}}}) }, off},
+		{"off for the pager", func(s *cluster.State) {
+			s.SetAlertState(&cluster.AlertState{Lost: []cluster.LastSeen{{VMID: 105, Ran: true}}})
+		}, off},
 	} {
 		s := named()
 		s.Nodes[2].Uptime = 3600

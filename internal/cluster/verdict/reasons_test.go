@@ -28,7 +28,7 @@ func TestOnlyTheCurrentBootOfANodeIsShown(t *testing.T) {
 		"an unknown value":          {freeText, cluster.Node{Name: "pve1", Online: true, Uptime: 3590}, false},
 	} {
 		s := cluster.State{At: now, Nodes: []cluster.Node{tt.node}}
-		s.SetPager(&cluster.Pager{Boots: []cluster.Boot{tt.boot}})
+		s.SetAlertState(&cluster.AlertState{Boots: []cluster.Boot{tt.boot}})
 		if text := nodeSection(s).Lines[0].Text; strings.Contains(text, "last boot: reset by the HA watchdog") != tt.want {
 			t.Errorf("%s: %s", name, text)
 		}
@@ -36,11 +36,11 @@ func TestOnlyTheCurrentBootOfANodeIsShown(t *testing.T) {
 }
 
 func TestAnEventIsARiskAndNoProblem(t *testing.T) {
-	s := cluster.State{Pager: &cluster.Pager{Alerts: []cluster.Alert{
+	s := cluster.State{AlertState: &cluster.AlertState{Alerts: []cluster.Alert{
 		{Code: cluster.NodeRebootedUnexpectedly, Severity: cluster.Warning, Node: "pve1", Summary: "reset", Firing: true},
 		{Code: cluster.WatchdogNearlyExpired, Severity: cluster.Warning, Node: "pve1", Summary: "nearly", Firing: true},
 	}}}
-	if v := withAlerts(s, Verdict{}); !v.Healthy() || len(v.Risks) != 2 || !slices.Equal(v.Risks[0].Alerts, []cluster.Code{cluster.NodeRebootedUnexpectedly}) {
+	if v := withAlerts(s, Health{}); !v.Healthy() || len(v.Risks) != 2 || !slices.Equal(v.Risks[0].Alerts, []cluster.Code{cluster.NodeRebootedUnexpectedly}) {
 		t.Errorf("%+v", v)
 	}
 }
@@ -63,12 +63,12 @@ func TestAProblemOfAGuestHasItsLastFailure(t *testing.T) {
 }
 
 func TestTheRiskOfAnEventHasItsTime(t *testing.T) {
-	s := cluster.State{At: time.Unix(4000, 0).UTC(), Pager: &cluster.Pager{Alerts: []cluster.Alert{
+	s := cluster.State{At: time.Unix(4000, 0).UTC(), AlertState: &cluster.AlertState{Alerts: []cluster.Alert{
 		{Code: cluster.NodeRebootedUnexpectedly, Summary: "reset", EventAt: time.Unix(600, 0)},
 		{Code: cluster.NodeRebootedUnexpectedly, Summary: "reset"},
 		{Code: cluster.WatchdogNearlyExpired, Summary: "nearly", EventAt: time.Unix(3601, 0)},
 	}}}
-	got, _ := cluster.Sentences(withAlerts(s, Verdict{}).Risks)
+	got, _ := cluster.Sentences(withAlerts(s, Health{}).Risks)
 	if want := []string{"reset; it booted at 00:10:00", "reset", "nearly; this last happened at 01:00:01"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -30,7 +30,7 @@ func openExporterRisks(s cluster.State) []cluster.Problem {
 	if !s.IsExporterOpen {
 		return nil
 	}
-	subject := s.Reader
+	subject := s.SourceNode
 	if s.Remote {
 		subject = "exporter"
 	}

@@ -58,7 +58,7 @@ func quorumSection(s cluster.State) Section {
 	}
 
 	for _, a := range s.Answers {
-		if s.Reader == "" { // no node with quorum answers
+		if s.SourceNode == "" { // no node with quorum answers
 			c.Lines = append(c.Lines, Line{cluster.Unknown, a.Node, answerText(a)})
 		}
 	}

@@ -100,7 +100,7 @@ func diskCondition(s cluster.State, g pve.Guest, critical []StorageCondition) (C
 		if c.code == cluster.GuestStorageLost {
 			affected = slices.Contains(c.guests, cluster.GuestOf(g))
 		}
-		if affected && c.InCeph() && g.Node != s.Reader && onlyReaderMayLackCeph(s) {
+		if affected && c.InCeph() && g.Node != s.SourceNode && onlySourceNodeMayLackCeph(s) {
 			return Condition{cluster.Unknown, "unknown"}, true
 		}
 		if affected {
@@ -123,14 +123,14 @@ func diskCondition(s cluster.State, g pve.Guest, critical []StorageCondition) (C
 	return Condition{}, false
 }
 
-// onlyReaderMayLackCeph reports whether Ceph is silent and Reader is known to be cut off from it. The other nodes may still reach Ceph.
-func onlyReaderMayLackCeph(s cluster.State) bool {
+// onlySourceNodeMayLackCeph reports whether Ceph is silent and SourceNode is known to be cut off from it. The other nodes may still reach Ceph.
+func onlySourceNodeMayLackCeph(s cluster.State) bool {
 	if s.Ceph == nil || !s.Ceph.Silent {
 		return false
 	}
 
-	isCutOff := slices.Contains(s.Observed.WithoutCeph, s.Reader)
-	return isCutOff || networkCauseOn(s, s.Reader, publicNetworkOnly).Code == cluster.CephNetworkDown
+	isCutOff := slices.Contains(s.Observed.WithoutCeph, s.SourceNode)
+	return isCutOff || networkCauseOn(s, s.SourceNode, publicNetworkOnly).Code == cluster.CephNetworkDown
 }
 
 // NodesWithoutStorage returns, by the name of a storage, the online nodes on which it is not available. It leaves out a storage whose loss

@@ -80,7 +80,7 @@ warning StorageUnavailable: storage nas is not available on pve3
 		{"a node cannot reach Ceph, and the disks of its guests are unknown", func(s *cluster.State) {
 			s.Failover = nil
 			loseStorage(s, "rbd", "pve3")
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.CephNodeCutOff, Severity: cluster.Critical, Node: "pve3", Firing: true}}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.CephNodeCutOff, Severity: cluster.Critical, Node: "pve3", Firing: true}}})
 		}, `
 critical GuestStorageLost: storage rbd is not available on pve3, and 1 running guest has disks there: vm:104 (db); such guests hang or get I/O errors, and HA does not move them[CephNodeCutOff]
 - critical storage rbd: not available on pve3
@@ -171,7 +171,7 @@ func TestLittleSpaceAloneAffectsNoGuest(t *testing.T) {
 		{name: "a thin pool has no metadata left", free: 10 << 40, metadata: 1, affected: 1},
 	} {
 		s := withDisks()
-		s.Reader = "pve1"
+		s.SourceNode = "pve1"
 		s.LocalPools = []cluster.LocalPool{{Node: "pve1", Name: "pve/data", ThinMetadata: tt.metadata}}
 		for i, v := range s.Storages {
 			if v.Name == "nas" {
@@ -227,7 +227,7 @@ func TestAnAlertJoinsOnlyTheProblemThatItIsAbout(t *testing.T) {
 		{cluster.Alert{Code: cluster.ZFSPoolDegraded, Node: "pve1", Object: "tank"}, true},
 	} {
 		tt.alert.Severity = cluster.Warning
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{tt.alert}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{tt.alert}})
 		if joins := len(Problems(s)) == own; joins != tt.joins {
 			t.Errorf("%+v:%s", tt.alert, lines(s))
 		}
@@ -263,7 +263,7 @@ func TestOneOSDOnEachOfTwoHostsBlocksDataWithoutAManager(t *testing.T) {
 		{"it is out", pve.OSD{ID: 4, Node: "pve2", Class: "ssd"}, false},
 	} {
 		s := withDisks()
-		s.Reader = "pve3"
+		s.SourceNode = "pve3"
 		s.Ceph.NoPGs = true
 		s.Ceph.Pools = []pve.Pool{{Name: "rbd", Size: 3, MinSize: 2}}
 		s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: 3, Node: "pve1", Class: "ssd", In: true}, tt.second)

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 )
 
-// A Story is the Verdict in the form of lines for the body of an alert message. Relays and exporters of different releases exchange it,
+// A Story is the Health in the form of lines for the body of an alert message. Relays and exporters of different releases exchange it,
 // so Lines must make sense without the other fields.
 type Story struct {
 	// Lines begins with the worst. Each cause is followed by its effects, which begin with "- ".

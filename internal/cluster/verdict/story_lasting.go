@@ -15,7 +15,7 @@ const minLastingTime = 30 * time.Second
 // these, because it is often sent while daemons and guests start, and no later message corrects it. Without the pager, the age of most
 // problems is unknown, so all are returned.
 func onlyLasting(s cluster.State, all []cluster.Problem, guests []GuestCondition) ([]cluster.Problem, []GuestCondition) {
-	if !s.HasPager() {
+	if !s.HasAlertState() {
 		return all, guests
 	}
 

@@ -16,9 +16,9 @@ func TestAnEndListsOnlyProblemsThatHaveLasted(t *testing.T) {
 		s := inCeph()
 		blockPGs(&s)
 		s.Ceph.Peering = s.Ceph.Inactive // only an alert has the age of this state
-		s.SetPager(&cluster.Pager{})
+		s.SetAlertState(&cluster.AlertState{})
 		if age > 0 {
-			s.Pager.Alerts = []cluster.Alert{{Code: cluster.CephPGsInactive, Severity: cluster.Critical, Since: s.At.Add(-age)}}
+			s.AlertState.Alerts = []cluster.Alert{{Code: cluster.CephPGsInactive, Severity: cluster.Critical, Since: s.At.Add(-age)}}
 		}
 
 		text := strings.Join(StoryOf(s, cluster.Alert{}).Lines, "\n")
@@ -31,7 +31,7 @@ func TestAnEndListsOnlyProblemsThatHaveLasted(t *testing.T) {
 func TestAnEndListsANodeThatWasJustLost(t *testing.T) {
 	s := inCeph()
 	powerOff(&s, "pve2", 5*time.Second)
-	s.SetPager(&cluster.Pager{})
+	s.SetAlertState(&cluster.AlertState{})
 
 	if text := strings.Join(StoryOf(s, cluster.Alert{}).Lines, "\n"); !strings.Contains(text, "pve2 is offline") {
 		t.Errorf("the end has %q", text)
@@ -84,7 +84,7 @@ func TestAnEndListsAnOutageOfCephWithoutItsAlert(t *testing.T) {
 	} {
 		s := withDisks()
 		tt.do(&s)
-		s.SetPager(&cluster.Pager{})
+		s.SetAlertState(&cluster.AlertState{})
 
 		text := strings.Join(StoryOf(s, cluster.Alert{}).Lines, "\n")
 		if strings.Contains(text, "Ceph") != tt.isListed || strings.Contains(text, "vm:104") != tt.isListed {

@@ -16,7 +16,7 @@ import (
 // InCeph is named with the disks of all guests on the storage rbd.
 func inCeph() cluster.State {
 	s := named()
-	s.Reader = "pve1"
+	s.SourceNode = "pve1"
 	s.Failover = &pve.Failover{FailoverConfig: pve.FailoverConfig{DisksOn: map[pve.GuestID][]string{}}}
 	for _, g := range s.Guests {
 		s.Failover.DisksOn[g.ID()] = []string{"rbd"}
@@ -89,15 +89,15 @@ the cluster does not survive the loss of pve1 or pve2`},
 - pve1 has booted, and no guest has started there since` + notReached},
 		{"a warning has only its effects", func(s *cluster.State) {
 			stopOSD(s, 1)
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{hot}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{hot}})
 		}, cluster.Alert{Code: cluster.CephOSDDown, Severity: cluster.Warning, Node: "pve2", Daemon: "osd.1"}, false, `
 32 of 32 placement groups are degraded; Ceph has no place for a third copy until OSDs are back`},
-		{"an alert that the state does not show keeps its description", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{hot}}) }, hot, false, ""},
-		{"and its guest is not listed again", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{stopped}}) }, stopped, false, ""},
+		{"an alert that the state does not show keeps its description", func(s *cluster.State) { s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{hot}}) }, hot, false, ""},
+		{"and its guest is not listed again", func(s *cluster.State) { s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{stopped}}) }, stopped, false, ""},
 		{"an alert keeps its description if its fault is over", func(*cluster.State) {}, nodeDown, false, ""},
-		{"an end has other critical alerts, but no old backup", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{oldBackup, hot}}) }, cluster.Alert{}, false, `
+		{"an end has other critical alerts, but no old backup", func(s *cluster.State) { s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{oldBackup, hot}}) }, cluster.Alert{}, false, `
 pve2 is too hot`},
-		{"and none that is silenced", func(s *cluster.State) { s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{silenced}}) }, cluster.Alert{}, false, ""},
+		{"and none that is silenced", func(s *cluster.State) { s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{silenced}}) }, cluster.Alert{}, false, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := inCeph()
@@ -172,9 +172,11 @@ func TestOnlyANodeThatIsKnownToLackQuorumResetsItself(t *testing.T) {
 		want string
 	}{
 		{"it is not reached", func(*cluster.State) {}, "[]"},
-		{"it answers the pager, and can have quorum", func(s *cluster.State) { s.SetPager(&cluster.Pager{Sight: cluster.Sight{Answering: []string{"pve3"}}}) }, "[]"},
+		{"it answers the pager, and can have quorum", func(s *cluster.State) {
+			s.SetAlertState(&cluster.AlertState{Sight: cluster.Sight{Answering: []string{"pve3"}}})
+		}, "[]"},
 		{"no node that answers has quorum", func(s *cluster.State) {
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{outage}, Sight: cluster.Sight{Answering: []string{"pve3"}}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{outage}, Sight: cluster.Sight{Answering: []string{"pve3"}}})
 		}, "[vm:104 (db)]"},
 		{"its HA agent was in maintenance", func(s *cluster.State) {
 			s.Nodes[2].Online = true

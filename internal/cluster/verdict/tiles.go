@@ -46,7 +46,7 @@ func unknownTile(title, why string) Tile {
 	return Tile{Section: Section{Title: title, Severity: cluster.Unknown, Text: "unknown"}, Value: "unknown", Note: why}
 }
 
-// Tiles returns a tile for each subject that the cluster has. problems and guests are those of the Verdict.
+// Tiles returns a tile for each subject that the cluster has. problems and guests are those of the Health.
 func Tiles(s cluster.State, problems []cluster.Problem, guests []GuestCondition) []Tile {
 	all := []Tile{quorumTile(s)}
 	if s.HasQuorum() {

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 )
 
-// A Verdict is what is wrong with a cluster.
-type Verdict struct {
+// Health is what is wrong with a cluster.
+type Health struct {
 	// Problems are the things that are broken now, or unknown. The worst are first, and each cause is followed by its effects.
 	Problems []cluster.Problem
 	// Risks are the things that break at the next failure. A risk is listed in Problems instead if it is the effect of a problem, or if it
@@ -19,15 +19,15 @@ type Verdict struct {
 }
 
 // Healthy reports whether nothing is broken, and all that is needed to say so was read.
-func (v Verdict) Healthy() bool { return len(v.Problems) == 0 }
+func (v Health) Healthy() bool { return len(v.Problems) == 0 }
 
 // Problems judges a state as Of does, and returns only the problems.
 func Problems(s cluster.State) []cluster.Problem { return Of(s).Problems }
 
 // Of judges a state, and adds the alerts of the pager.
-func Of(s cluster.State) Verdict {
+func Of(s cluster.State) Health {
 	s = s.WithLostGuests()
-	v := Verdict{Problems: withoutExcused(s, ownProblems(s))}
+	v := Health{Problems: withoutExcused(s, ownProblems(s))}
 	v.Problems = append(v.Problems, mistakeProblems(s)...)
 
 	losses := forecast.Losses(s)

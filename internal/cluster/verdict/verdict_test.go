@@ -131,7 +131,7 @@ warning CephOSDDown: osd.8 on pve2 is down
 `},
 		{"only the pager has the lost disk of an OSD", func(s *cluster.State) {
 			s.Ceph.OSDs[1].Up = false
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{
 				{Code: cluster.DiskLost, Severity: cluster.Warning, Node: "pve2", Object: "S1", DiskUse: "osd.1", Summary: "Disk of osd.1 on pve2 is lost", Firing: true},
 				{Code: cluster.CephOSDDown, Severity: cluster.Warning, Node: "pve2", Daemon: "osd.1", Firing: true, Inhibited: true},
 			}})
@@ -208,7 +208,7 @@ critical ClusterQuorumLost: pve1 has no quorum: no guest can start, and nothing 
 		{"the reader is cut off from all but Ceph", func(s *cluster.State) {
 			s.Quorate = new(false)
 			s.Answers = []cluster.Answer{{Node: "pve1", API: true, Quorate: s.Quorate, Cluster: s.Name}, {Node: "pve2"}, {Node: "pve3"}}
-			s.Reader = ""
+			s.SourceNode = ""
 		}, `
 critical ClusterQuorumLost: no node that answers has quorum: no guest can start there, and nothing can be changed; ` +
 			`nodes with HA guests reset themselves 60 s after the loss
@@ -268,7 +268,7 @@ risk HAFailoverImpossible: if pve1 fails, these HA guests may not start on anoth
 			s.Ceph.Checks = []cluster.Check{{Code: "BLUEFS_SPILLOVER", Muted: true}}
 			s.Disks = []cluster.Disk{{Node: "pve1", Path: "/dev/sda", Failing: true}}
 			since := s.At.Add(-10 * time.Minute)
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{
 				{Code: cluster.CephOSDDown, Severity: cluster.Warning, Daemon: "osd.1", Node: "pve2", Since: since, Firing: true, Silenced: true},
 				{Code: cluster.CephSlowOps, Severity: cluster.Warning, Summary: "only an effect", Since: since, Firing: true, Inhibited: true},
 				{Code: cluster.CephHealthWarning, Severity: cluster.Warning, Summary: "accepted", Since: since, Firing: true},
@@ -323,7 +323,7 @@ func TestConditionsShowNothingGoodThatIsNotKnown(t *testing.T) {
 		{"no quorum", func(s *cluster.State) { s.Quorate = new(false) }, "unknown", "unknown"},
 		{"inactive placement groups", func(s *cluster.State) { s.Ceph.CountPGs("down", 1) }, "running", "I/O is blocked"},
 		{"an alert of another node", func(s *cluster.State) {
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.VMStoppedByError, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:104"}}}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: cluster.VMStoppedByError, Severity: cluster.Critical, Guest: cluster.Guest{ID: "vm:104"}}}})
 		}, "stopped by an error", "available"},
 	} {
 		s := named()
@@ -431,7 +431,7 @@ func TestALostNodeExplainsOnlyAlertsThatBeganAfterItsLoss(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{time.Minute: true, 5 * time.Minute: false} {
 		s := named()
 		powerOff(&s, "pve3", 2*time.Minute)
-		s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: "HAMigrationFailed", Severity: cluster.Warning, Node: "pve3", Since: s.At.Add(-ago), Firing: true}}})
+		s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: "HAMigrationFailed", Severity: cluster.Warning, Node: "pve3", Since: s.At.Add(-ago), Firing: true}}})
 		p, _ := lookup.First(Problems(s), func(p cluster.Problem) bool { return p.Code == "HAMigrationFailed" })
 		if p.Code == "" || p.IsEffect() != want {
 			t.Errorf("since %s: the problem is %+v", ago, p)

@@ -81,7 +81,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	}
 	defer unlock()
 
-	before, err := nodes.ReadAccepted(ctx, c.Nodes.Shell(s.Reader))
+	before, err := nodes.ReadAccepted(ctx, c.Nodes.Shell(s.SourceNode))
 	if err != nil {
 		return nil, fmt.Errorf("read the accepted risks: %w", err)
 	}
@@ -93,7 +93,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	r := &AcceptReport{Cluster: s.Name}
 	known := subjectsIn(s, cluster.Code(a.Risk))
 	if !undo && a.Subject != "" {
-		if known, err = readSubjects(ctx, c.Nodes.API(s.Reader), s, known.risk); err != nil {
+		if known, err = readSubjects(ctx, c.Nodes.API(s.SourceNode), s, known.risk); err != nil {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("cannot check that %s exists: %v", a.Subject, err))
 		}
 	}
@@ -108,7 +108,7 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	}
 	r.Changed = !slices.Equal(r.Accepted, before)
 	if r.Changed {
-		if err := c.Run(ctx, s.Reader, nodes.WriteAccepted(r.Accepted)...); err != nil {
+		if err := c.Run(ctx, s.SourceNode, nodes.WriteAccepted(r.Accepted)...); err != nil {
 			return nil, fmt.Errorf("write the accepted risks: %w", err)
 		}
 	}
@@ -175,7 +175,7 @@ func readAndLock(ctx context.Context, c *operation.Cluster) (locked *operation.C
 	if err != nil {
 		return nil, s, nil, err
 	}
-	s = cluster.State{Name: members.Name, Reader: members.Node, Guests: guests}
+	s = cluster.State{Name: members.Name, SourceNode: members.Node, Guests: guests}
 	for _, n := range members.Nodes {
 		s.Nodes = append(s.Nodes, cluster.Node{Name: n.Name})
 	}

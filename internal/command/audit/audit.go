@@ -130,7 +130,7 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 	}
 
 	// This is last, so that it cannot use up the time of a check.
-	r.listOldSnapshots(ctx, c.Nodes.Shell(s.Reader), s.Guests)
+	r.listOldSnapshots(ctx, c.Nodes.Shell(s.SourceNode), s.Guests)
 	return r, nil
 }
 

@@ -17,10 +17,10 @@ func (r *Report) checkQDevice(ctx context.Context, set nodes.Set, inventory node
 	server := inventory.QDevice.Or(nil)["QNetd host"] // HOST:PORT; an IPv6 address has no brackets, so cut at the last colon
 	host := server[:max(strings.LastIndexByte(server, ':'), 0)]
 	if host == "" {
-		r.notRead("where the quorum device runs: corosync-qdevice on %s reports no server", inventory.Reader)
+		r.notRead("where the quorum device runs: corosync-qdevice on %s reports no server", inventory.SourceNode)
 		return
 	}
-	shell := nodes.WithTimeout(set.Shell(inventory.Reader), time.Minute)
+	shell := nodes.WithTimeout(set.Shell(inventory.SourceNode), time.Minute)
 	switch node, guest, err := nodes.Locate(ctx, shell, host, inventory.Nodes, s.Guests); {
 	case err != nil:
 		r.notRead("where the quorum device %s runs: %v", host, err)

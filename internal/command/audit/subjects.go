@@ -66,7 +66,7 @@ func readSubjects(ctx context.Context, api pve.API, s cluster.State, risk cluste
 	switch kindOf(risk) {
 	case ofPool:
 		var pools []pve.Pool
-		pools, err = pve.ReadCeph[[]pve.Pool](ctx, api, s.Reader, "pool")
+		pools, err = pve.ReadCeph[[]pve.Pool](ctx, api, s.SourceNode, "pool")
 		for _, p := range pools {
 			all.names = append(all.names, p.Name)
 
@@ -84,7 +84,7 @@ func readSubjects(ctx context.Context, api pve.API, s cluster.State, risk cluste
 			all.names = append(all.names, one.Storage)
 		}
 	case ofClass:
-		all.names, err = pve.ReadDeviceClasses(ctx, api, s.Reader)
+		all.names, err = pve.ReadDeviceClasses(ctx, api, s.SourceNode)
 	}
 
 	all.unread = err != nil

@@ -53,7 +53,7 @@ type Item struct {
 
 // A Scrape holds the metrics of one scrape of an exporter, and the state of its collectors.
 type Scrape struct {
-	collector.Facts
+	collector.MetricSet
 	Errors map[string]error // by collector
 	Off    map[string]bool  // collectors that have nothing to read
 }
@@ -118,7 +118,7 @@ func (s Scrape) isComplete(c collector.Spec) bool {
 	// The link probe cannot run a second time, because the running exporter holds its port. So the scrape counts as complete if it has
 	// any metric at all.
 	if c.Name == "links" {
-		return len(s.Facts) > 0
+		return len(s.MetricSet) > 0
 	}
 	return s.Errors[c.Name] == nil && !s.Off[c.Name] && s.hasSeries(c)
 }
@@ -131,7 +131,7 @@ func (s Scrape) hasSeries(c collector.Spec) bool {
 	return slices.ContainsFunc(c.Families, func(f *collector.Family) bool { return s.count(f.Name) > 0 })
 }
 
-func (s Scrape) count(metric string) int { return len(s.Facts[metric].GetMetric()) }
+func (s Scrape) count(metric string) int { return len(s.MetricSet[metric].GetMetric()) }
 
 // judge returns the items for one collector in a scrape: failed, absent, or ok with a summary.
 func (m Machine) judge(s Scrape, c collector.Spec) []Item {

@@ -44,7 +44,7 @@ func scrape(t *testing.T, series map[string]float64) Scrape {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Scrape{Facts: collector.NewFacts(families)}
+	return Scrape{MetricSet: collector.NewMetricSet(families)}
 }
 
 type reasoned string

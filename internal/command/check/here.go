@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -61,7 +61,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	running, items := exporters.Running(ctx, address, node)
 	r.Items = append(items, Pager(pager.UndeliveredFile)...)
 	if exporter.Exists(pager.AlertmanagerUnitFile) {
-		r.Items = append(r.Items, PagerHealth(ctx, client.Here())...)
+		r.Items = append(r.Items, PagerHealth(ctx, prom.Here())...)
 	}
 
 	// In the exporter, the collectors get privileged data from a second process that runs as root. Here, a goroutine of this process
@@ -232,7 +232,7 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 	}
 
 	families, err := promtext.Parse(text)
-	s := &Scrape{Facts: families, Errors: map[string]error{}}
+	s := &Scrape{MetricSet: families, Errors: map[string]error{}}
 	if err != nil || s.count(metricname.ScrapeCollectorSuccess) == 0 {
 		return nil, []Item{{item.Name, Failed, "another program answers on " + address, "ss -ltnp   # shows the program; to use another port, set --web.listen-address in /etc/default/quorate"}}
 	}
@@ -312,7 +312,7 @@ func scrapeInProcess(ctx context.Context, p exporter.Program, client *privsep.Cl
 	for {
 		scrape := e.Scrape(ctx, collector.Filter{})
 		families, err := scrape.Gather()
-		s.Facts = collector.NewFacts(families)
+		s.MetricSet = collector.NewMetricSet(families)
 		s.Errors = scrape.Errors
 
 		// The collectors of links and migrations have neither values nor errors at first. So even a scrape without errors counts

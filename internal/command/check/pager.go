@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
 // PagerHealth checks that this node's pager stores enough history for its alert rules, and that the cluster has enough pagers.
-func PagerHealth(ctx context.Context, own client.Pager) []Item {
+func PagerHealth(ctx context.Context, own prom.Client) []Item {
 	const name = "history of the pager"
 	stored, err := own.ReadStored(ctx, time.Now())
 	if err != nil {
@@ -37,7 +37,7 @@ func PagerHealth(ctx context.Context, own client.Pager) []Item {
 	return []Item{history, countPagers(ctx, own)}
 }
 
-func countPagers(ctx context.Context, own client.Pager) Item {
+func countPagers(ctx context.Context, own prom.Client) Item {
 	have, want, err := own.ReadPagers(ctx)
 	switch {
 	case err != nil:

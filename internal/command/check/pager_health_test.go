@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 func TestHistoryAndNumberOfThePagers(t *testing.T) {
@@ -29,7 +29,7 @@ func TestHistoryAndNumberOfThePagers(t *testing.T) {
 			"/api/v2/status":       `{"cluster":{"peers":[{}` + strings.Repeat(",{}", tt.peers-1) + `]}}`,
 		}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, answers[r.URL.Path]) }))
-		chain := client.Pager{Prometheus: server.URL, Alertmanager: server.URL, Client: server.Client()}
+		chain := prom.Client{Prometheus: server.URL, Alertmanager: server.URL, HTTPClient: server.Client()}
 		var got []string
 		for _, i := range PagerHealth(t.Context(), chain) {
 			got = append(got, string(i.State)+" "+i.Found)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/remote"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // A DrillAlert is an alert that Alertmanager received during a drill.
@@ -42,7 +42,7 @@ func (a DrillAlert) String() string {
 
 // An alertWatch observes the alerts of one Alertmanager during a drill.
 type alertWatch struct {
-	pager        client.Pager
+	pager        prom.Client
 	cluster      string        // the value of the alerts' label "cluster"
 	node         string        // the node that the drill takes down
 	expectedName string        // the name of the alert that the drill should cause
@@ -65,7 +65,7 @@ const (
 
 // watchAlerts starts a watch, and notes which alerts are already active. It fails if the drill would be unable to see the expected
 // alert, because Prometheus has no rule for it, or Prometheus or Alertmanager does not answer.
-func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expected string) (*alertWatch, error) {
+func watchAlerts(ctx context.Context, chain prom.Client, cluster, node, expected string) (*alertWatch, error) {
 	a := &alertWatch{pager: chain, node: node, expectedName: expected}
 	var err error
 	if a.ruleDelay, err = chain.RuleDelay(ctx, a.expectedName); err != nil {
@@ -76,7 +76,7 @@ func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expecte
 	}
 	active, err := chain.AlertsOf(ctx, a.cluster)
 	if err != nil {
-		return nil, client.NotAnswering("Alertmanager", err)
+		return nil, prom.NotAnswering("Alertmanager", err)
 	}
 	for _, t := range active {
 		a.activeBefore = append(a.activeBefore, alertID(t))
@@ -85,13 +85,13 @@ func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expecte
 }
 
 // PagerBeside returns a pager that runs on a node other than the given one, or nil if there is none.
-func PagerBeside(ctx context.Context, c *operation.Cluster, node string) *client.Pager {
+func PagerBeside(ctx context.Context, c *operation.Cluster, node string) *prom.Client {
 	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return name == node })
 	return remote.FindPager(ctx, c.Nodes, others...)
 }
 
 // alertID identifies an alert by its labels. The result is stable, because fmt prints a map sorted by key.
-func alertID(t client.Alert) string { return fmt.Sprint(t.Labels) }
+func alertID(t prom.Alert) string { return fmt.Sprint(t.Labels) }
 
 // observe polls Alertmanager, and notes which alerts are new and which have ended. A failed poll is ignored. If that makes the drill
 // miss the expected alert, finish reports the alert as missing.
@@ -108,7 +108,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 
 	after := operation.SecondsOf(now.Sub(d.failedAt))
 	for _, known := range a.alerts {
-		if !slices.ContainsFunc(active, func(t client.Alert) bool { return alertID(t) == known.id }) {
+		if !slices.ContainsFunc(active, func(t prom.Alert) bool { return alertID(t) == known.id }) {
 			known.Ended = cmp.Or(known.Ended, after)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/command/migrate"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -95,11 +95,11 @@ func (p *fakePager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (p *fakePager) start(t *testing.T) *client.Pager {
+func (p *fakePager) start(t *testing.T) *prom.Client {
 	t.Helper()
 	s := httptest.NewServer(p)
 	t.Cleanup(s.Close)
-	return &client.Pager{Prometheus: s.URL, Alertmanager: s.URL, Client: s.Client()}
+	return &prom.Client{Prometheus: s.URL, Alertmanager: s.URL, HTTPClient: s.Client()}
 }
 
 func TestGoldenPath(t *testing.T) {

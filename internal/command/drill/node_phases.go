@@ -177,6 +177,6 @@ func (d *drill) hasRestartedOnFailedNode(ctx context.Context, g pve.Guest) bool 
 
 // offlineTime is how long corosync takes to notice that a node is lost: token and consensus timeout, see corosync.conf(5).
 func offlineTime(ctx context.Context, c *operation.Cluster, s cluster.State) time.Duration {
-	totem, _ := pve.ReadTotem(ctx, c.Nodes.API(s.Reader)) // after an error, corosync's default timeouts are used
+	totem, _ := pve.ReadTotem(ctx, c.Nodes.API(s.SourceNode)) // after an error, corosync's default timeouts are used
 	return totem.MembershipTime(len(s.Nodes))
 }

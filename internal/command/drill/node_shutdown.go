@@ -26,7 +26,7 @@ const (
 const shutdownLimit = 30 * time.Minute
 
 func shutdownPolicy(ctx context.Context, c *operation.Cluster, s cluster.State) (string, error) {
-	options, err := pve.ClusterOptions().ByName(ctx, c.Nodes.API(s.Reader))
+	options, err := pve.ClusterOptions().ByName(ctx, c.Nodes.API(s.SourceNode))
 	if err != nil {
 		return "", fmt.Errorf("cannot read the shutdown policy of HA: %w", err)
 	}

@@ -102,7 +102,7 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 	d.report = &DrillReport{
 		Drill:    "storage",
 		Cluster:  c.Name,
-		Observer: cmp.Or(s.Ceph.Node, s.Reader),
+		Observer: cmp.Or(s.Ceph.Node, s.SourceNode),
 		Phases:   []Phase{},
 		Load:     &LoadResult{Limit: int64(o.Rate) << 20, Size: loadSize},
 	}

@@ -47,8 +47,8 @@ type drillVM struct {
 func createTestVM(
 	ctx context.Context, c *operation.Cluster, s cluster.State, node string, slow bool, log *operation.EventLog,
 ) (vm *drillVM, err error) {
-	api := c.Nodes.API(s.Reader)
-	storage, place, err := c.RBDStorage(ctx, s.Reader)
+	api := c.Nodes.API(s.SourceNode)
+	storage, place, err := c.RBDStorage(ctx, s.SourceNode)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func createTestVM(
 		p["kvm"] = 0
 	}
 
-	if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", "/nodes/"+node+"/qemu", p, log.Reporter); err != nil {
+	if err := c.Tasks(operation.TaskLimit).Start(ctx, s.SourceNode, "POST", "/nodes/"+node+"/qemu", p, log.Reporter); err != nil {
 		return vm, fmt.Errorf("cannot create the test VM %s: %w", vm.guest, err)
 	}
 
@@ -190,7 +190,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	}
 
 	sid := g.SID()
-	api := c.Nodes.API(s.Reader)
+	api := c.Nodes.API(s.SourceNode)
 	if err := checkIsDrillVM(ctx, api, g); err != nil {
 		return nil, err
 	}
@@ -216,7 +216,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 		}
 	} else if g.IsOn() {
 		path := fmt.Sprintf("/nodes/%s/qemu/%d/status/stop", g.Node, g.VMID)
-		if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", path, nil, log.Reporter); err != nil {
+		if err := c.Tasks(operation.TaskLimit).Start(ctx, s.SourceNode, "POST", path, nil, log.Reporter); err != nil {
 			return nil, err
 		}
 	}
@@ -244,7 +244,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	}
 
 	path := fmt.Sprintf("/nodes/%s/qemu/%d?purge=1", now.Node, g.VMID)
-	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "DELETE", path, nil, log.Reporter)
+	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.SourceNode, "DELETE", path, nil, log.Reporter)
 }
 
 // requestHardStop asks HA to stop a test VM at once. With any other request, HA waits a minute for a shutdown, which a VM without an

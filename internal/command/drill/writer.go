@@ -87,7 +87,7 @@ func rbdPools(ctx context.Context, c *operation.Cluster, s cluster.State) (pools
 	if !s.Ceph.Runs() {
 		return nil, errNoCeph
 	}
-	all, err := pve.Storages().List(ctx, c.Nodes.API(s.Reader))
+	all, err := pve.Storages().List(ctx, c.Nodes.API(s.SourceNode))
 	if err != nil {
 		return nil, cmp.Or[error](ctx.Err(), &unavailableError{"cannot read the storages: " + err.Error()})
 	}

@@ -77,7 +77,7 @@ type disableRun struct {
 
 // readHAManager reads whether the maintenance is requested, and which HA guests have left the node because of it.
 func (d *disableRun) readHAManager(ctx context.Context) error {
-	manager, err := ReadHAManager(ctx, d.c, d.s.Reader)
+	manager, err := ReadHAManager(ctx, d.c, d.s.SourceNode)
 	if err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ func (d *disableRun) reportSkippedSteps() {
 
 // waitGuestsBack waits until the HA manager has moved the guests back, and checks that all guests of the saved list run.
 func (d *disableRun) waitGuestsBack(ctx context.Context) (err error) {
-	watch := watchMoves(ctx, d.c, d.s.Reader, d.log, d.isTaskOfAwayGuest)
+	watch := watchMoves(ctx, d.c, d.s.SourceNode, d.log, d.isTaskOfAwayGuest)
 	if err := waitHAState(ctx, d.c, d.m.Node, pve.HANodeOnline, d.log); err != nil {
 		return err
 	}

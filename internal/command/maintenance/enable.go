@@ -106,12 +106,12 @@ type enableRun struct {
 // read reads the status and the rules of the HA manager, and the GuestList. It also corrects e.m.Leave: a guest that HA is moving cannot
 // stay, and a guest that this maintenance has taken from HA does.
 func (e *enableRun) read(ctx context.Context) error {
-	manager, err := ReadHAManager(ctx, e.c, e.s.Reader)
+	manager, err := ReadHAManager(ctx, e.c, e.s.SourceNode)
 	if err != nil {
 		return err
 	}
 	e.requested = manager.Requested(e.m.Node) || isInOwnMaintenance(e.s, e.m.Node)
-	if e.rules, err = migrate.ReadHARules(ctx, e.c, e.s.Reader); err != nil {
+	if e.rules, err = migrate.ReadHARules(ctx, e.c, e.s.SourceNode); err != nil {
 		return err
 	}
 	e.list = &GuestList{c: e.c, node: e.m.Node}
@@ -302,7 +302,7 @@ func (e *enableRun) evacuate(ctx context.Context) (err error) {
 	if err := waitHAState(ctx, e.c, e.m.Node, pve.HANodeMaintenance, e.log); err != nil {
 		return err
 	}
-	if e.report.Moved, err = evacuate(ctx, e.c, e.s.Reader, e.m, e.leaving, e.log); err != nil {
+	if e.report.Moved, err = evacuate(ctx, e.c, e.s.SourceNode, e.m, e.leaving, e.log); err != nil {
 		return e.list.afterFailedMove(ctx, err, e.log)
 	}
 	if err := e.stopLeft(ctx); err != nil {

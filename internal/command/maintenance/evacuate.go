@@ -17,7 +17,7 @@ import (
 
 // LeavingGuests returns the guests that run on the node of the request now, except those in m.Leave.
 func LeavingGuests(ctx context.Context, c *operation.Cluster, s cluster.State, m Request) ([]pve.Guest, error) {
-	guests, err := c.RunningOn(ctx, s.Reader, m.Node)
+	guests, err := c.RunningOn(ctx, s.SourceNode, m.Node)
 	return slices.DeleteFunc(guests, func(g pve.Guest) bool { return slices.Contains(m.Leave, g.VMID) }), err
 }
 

@@ -132,7 +132,7 @@ func (l *GuestList) noticeReboot(ctx context.Context) error {
 // since the last call is removed from Left, and one that runs again is removed from Off. A left guest in Stopped stays in Off, because
 // it can be shutting down.
 func (l *GuestList) remember(ctx context.Context, s cluster.State, m Request) error {
-	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
+	running, err := l.c.RunningOn(ctx, s.SourceNode, l.node)
 	if err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 	var off, names []string
 	isRunningStartAll := func(t pve.Task) bool { return t.Node == l.node && t.Type == pve.TaskStartAll && t.Runs() }
 	afterBoot := func(ctx context.Context, s cluster.State) (bool, string, error) {
-		tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+		tasks, err := l.c.ClusterTasks(ctx, s.SourceNode)
 		if err != nil || slices.ContainsFunc(tasks, isRunningStartAll) {
 			return false, "its task startall runs", err
 		}
@@ -219,7 +219,7 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 			return false, "a guest is still shutting down", nil
 		}
 
-		running, err := l.c.RunningOn(ctx, s.Reader, l.node)
+		running, err := l.c.RunningOn(ctx, s.SourceNode, l.node)
 		off = nil
 		names = nil
 		for _, g := range s.Guests {
@@ -278,7 +278,7 @@ func (l *GuestList) noticeStarts(ctx context.Context, s cluster.State) error {
 	if len(l.Off) == 0 {
 		return nil
 	}
-	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
+	running, err := l.c.RunningOn(ctx, s.SourceNode, l.node)
 	if err != nil {
 		return err
 	}

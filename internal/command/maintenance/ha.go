@@ -52,14 +52,14 @@ func ReadHAManager(ctx context.Context, c *operation.Cluster, reader string) (HA
 // kept in Quorate's own record. Repeating the request does no harm.
 func setMaintenance(ctx context.Context, c *operation.Cluster, s cluster.State, node string, on bool) error {
 	if isInOwnMaintenance(s, node) {
-		if err := c.SetOwnMaintenance(ctx, s.Reader, node, on); err != nil || !isListedByHA(s, node) {
+		if err := c.SetOwnMaintenance(ctx, s.SourceNode, node, on); err != nil || !isListedByHA(s, node) {
 			return err
 		}
 	}
 
-	err := c.Run(ctx, s.Reader, nodes.NodeMaintenance(node, on))
+	err := c.Run(ctx, s.SourceNode, nodes.NodeMaintenance(node, on))
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && strings.Contains(failed.Stderr, "not tracked by HA") {
-		return c.SetOwnMaintenance(ctx, s.Reader, node, on)
+		return c.SetOwnMaintenance(ctx, s.SourceNode, node, on)
 	}
 	return err
 }
@@ -81,11 +81,11 @@ func (e *enableRun) passToHA(ctx context.Context) error {
 		return nil
 	}
 	e.log.Change(e.m.Node, "put the node into the maintenance mode of HA too")
-	if err := e.c.Run(ctx, e.s.Reader, nodes.NodeMaintenance(e.m.Node, true)); err != nil {
+	if err := e.c.Run(ctx, e.s.SourceNode, nodes.NodeMaintenance(e.m.Node, true)); err != nil {
 		return err
 	}
 	e.node.HA = pve.HANodeOnline // so that this run waits for the HA manager
-	return e.c.SetOwnMaintenance(ctx, e.s.Reader, e.m.Node, false)
+	return e.c.SetOwnMaintenance(ctx, e.s.SourceNode, e.m.Node, false)
 }
 
 // waitHAState waits until the HA manager reports the state want for a node.
@@ -117,7 +117,7 @@ func WaitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration) 
 func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, watch *moveWatch, progress func(cluster.State)) error {
 	lastMove := c.Clock.Now()
 	finished := func(ctx context.Context, s cluster.State) (bool, string, error) {
-		m, err := ReadHAManager(ctx, c, s.Reader)
+		m, err := ReadHAManager(ctx, c, s.SourceNode)
 		if err != nil {
 			return false, "", err
 		}

@@ -58,7 +58,7 @@ func (l *GuestList) returnToHA(ctx context.Context, keep []int, log *operation.E
 			service := operation.HAServiceOf(s.HA, id)
 			if service.Requested == pve.HARequestIgnored {
 				log.Change(l.node, "let HA manage "+guestNames(s, []int{id})+" again")
-				if err := operation.RequestHAState(ctx, l.c.Nodes.API(s.Reader), service.SID, pve.HARequestStarted); err != nil {
+				if err := operation.RequestHAState(ctx, l.c.Nodes.API(s.SourceNode), service.SID, pve.HARequestStarted); err != nil {
 					return false, "", err
 				}
 				requested = true
@@ -116,7 +116,7 @@ func (l *GuestList) stopLeft(ctx context.Context, log *operation.EventLog) (chan
 	var state cluster.State
 	areIdle := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		state = s
-		guests, err := l.c.RunningOn(ctx, s.Reader, l.node)
+		guests, err := l.c.RunningOn(ctx, s.SourceNode, l.node)
 		if err != nil {
 			return false, "", err
 		}
@@ -164,7 +164,7 @@ func (l *GuestList) stopLeft(ctx context.Context, log *operation.EventLog) (chan
 // order. AfterReboot starts them in that order.
 func (l *GuestList) keepStartOrder(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	isOther := func(g pve.Guest) bool { return g.Node != l.node || !l.staysOnNode(g.VMID) }
-	early, err := shutdown.EarlyAtBoot(ctx, l.c.Nodes.API(s.Reader), slices.DeleteFunc(slices.Clone(s.Guests), isOther))
+	early, err := shutdown.EarlyAtBoot(ctx, l.c.Nodes.API(s.SourceNode), slices.DeleteFunc(slices.Clone(s.Guests), isOther))
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (l *GuestList) rememberVolumes(ctx context.Context, s cluster.State, guests
 
 // readVolumes returns the volumes in the configuration of a guest, as "scsi0=local-lvm:vm-100-disk-0 scsi1=…".
 func (l *GuestList) readVolumes(ctx context.Context, s cluster.State, g pve.Guest) (string, error) {
-	config, err := pve.Read[pve.Settings](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(g.Node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+	config, err := pve.Read[pve.Settings](ctx, l.c.Nodes.API(s.SourceNode), pve.NodePath(g.Node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
 	if err != nil {
 		return "", err
 	}
@@ -61,7 +61,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		return nil, err
 	}
 
-	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+	tasks, err := l.c.ClusterTasks(ctx, s.SourceNode)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (l *GuestList) lockedMovingGuests(ctx context.Context, s cluster.State) ([]
 		return nil, nil
 	}
 
-	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
+	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.SourceNode), l.node)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (l *GuestList) lockedMovingGuests(ctx context.Context, s cluster.State) ([]
 func (l *GuestList) isSafeToUnlock(
 	ctx context.Context, s cluster.State, g pve.Guest, task pve.Task, log *operation.EventLog,
 ) (bool, error) {
-	taskLog, err := pve.ReadTaskLog(ctx, l.c.Nodes.API(s.Reader), task.Node, task.UPID)
+	taskLog, err := pve.ReadTaskLog(ctx, l.c.Nodes.API(s.SourceNode), task.Node, task.UPID)
 	if err != nil {
 		return false, err
 	}

@@ -104,7 +104,7 @@ func (w *moveWatch) follow(tasks []pve.Task, first bool) {
 
 // report shows the progress of the migrations. Unlike check, it counts no failures.
 func (w *moveWatch) report(ctx context.Context, s cluster.State) {
-	if tasks, err := w.c.ClusterTasks(ctx, s.Reader); err == nil { // after an error, only the known migrations are shown
+	if tasks, err := w.c.ClusterTasks(ctx, s.SourceNode); err == nil { // after an error, only the known migrations are shown
 		w.follow(tasks, w.seenFailures == nil)
 	}
 	w.progress.Report(ctx, w.moves, s)
@@ -113,7 +113,7 @@ func (w *moveWatch) report(ctx context.Context, s cluster.State) {
 // check shows the progress, and warns of failed migrations. It returns an error if a guest has failed to move maxFailures times, or if
 // nothing has happened for stallLimit. state describes what has not moved yet.
 func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) error {
-	failed, err := w.newFailures(ctx, s.Reader)
+	failed, err := w.newFailures(ctx, s.SourceNode)
 	if err != nil {
 		return err
 	}

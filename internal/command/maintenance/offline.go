@@ -61,7 +61,7 @@ func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences
 		return nil, nil
 	}
 
-	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
+	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.SourceNode), l.node)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (l *GuestList) canHaveRun(ctx context.Context, s cluster.State, g pve.Guest
 		return true, nil
 	}
 	query := fmt.Sprintf("tasks?vmid=%d&source=all&since=%d&limit=1000", g.VMID, since)
-	tasks, err := pve.Read[[]pve.Task](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(g.Node, query))
+	tasks, err := pve.Read[[]pve.Task](ctx, l.c.Nodes.API(s.SourceNode), pve.NodePath(g.Node, query))
 	isLaterStart := func(t pve.Task) bool {
 		isOfGuest := string(t.ID) == strconv.Itoa(g.VMID)
 		return isOfGuest && t.Type.StartsGuest() && !t.Failed() && int64(t.StartTime.V) >= since

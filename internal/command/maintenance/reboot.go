@@ -44,7 +44,7 @@ func (r rebootSettings) Describe(s cluster.State) (state []string) {
 // stoppedOnBootGuests returns the guests of a node that are off and have "Start at boot". It leaves out HA guests that are requested as
 // started. Other HA guests are included, because a boot starts them too while HA ignores them, for example after `quorate shutdown`.
 func stoppedOnBootGuests(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
-	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
+	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.SourceNode), node)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func stoppedOnBootGuests(ctx context.Context, c *operation.Cluster, s cluster.St
 		}
 		config, err := pve.Read[struct {
 			OnBoot pve.Bool `json:"onboot"`
-		}](ctx, c.Nodes.API(s.Reader), pve.NodePath(node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+		}](ctx, c.Nodes.API(s.SourceNode), pve.NodePath(node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +118,7 @@ func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *op
 }
 
 func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.Guest, state pve.HARequest) error {
-	return operation.RequestHAState(ctx, l.c.Nodes.API(s.Reader), g.SID(), state)
+	return operation.RequestHAState(ctx, l.c.Nodes.API(s.SourceNode), g.SID(), state)
 }
 
 // restoreHAStates lets HA start the guests of HAStopped. The node can be offline.

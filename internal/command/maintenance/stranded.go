@@ -73,7 +73,7 @@ func (l *GuestList) isLockedByBackup(ctx context.Context, s cluster.State, g pve
 	if n, _ := s.Node(g.Node); !n.Online || !g.Lock.IsOfBackup() {
 		return false
 	}
-	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+	tasks, err := l.c.ClusterTasks(ctx, s.SourceNode)
 	isRunningBackup := func(t pve.Task) bool { return t.Node == g.Node && t.Type == pve.TaskBackup && t.Runs() }
 	return err != nil || slices.ContainsFunc(tasks, isRunningBackup)
 }
@@ -110,7 +110,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 		if err != nil {
 			return false, "", err
 		}
-		tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+		tasks, err := l.c.ClusterTasks(ctx, s.SourceNode)
 		if err != nil {
 			return false, "", err
 		}
@@ -190,7 +190,7 @@ func (l *GuestList) restart(ctx context.Context, s cluster.State, vmid int) erro
 	}
 
 	log.Change(g.Node, fmt.Sprintf("let HA start %s again, which has the HA state error", g))
-	if err := operation.BeginHAReset(ctx, l.c.Nodes.API(s.Reader), g.SID()); err != nil {
+	if err := operation.BeginHAReset(ctx, l.c.Nodes.API(s.SourceNode), g.SID()); err != nil {
 		return l.afterFailedHAReset(ctx, err)
 	}
 	if err := l.endHAReset(ctx); err != nil {
@@ -253,7 +253,7 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 			}
 			l.repaired = true
 		}
-		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), service, guestNames(s, []int{l.HADisabled}))
+		return reset.Finish(ctx, l.c.Nodes.API(s.SourceNode), service, guestNames(s, []int{l.HADisabled}))
 	}
 
 	what := fmt.Sprintf("guest %d to leave the HA state error", l.HADisabled)

@@ -46,7 +46,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 	}
 
 	if ha && exists {
-		rules, err := ReadHARules(ctx, c, s.Reader)
+		rules, err := ReadHARules(ctx, c, s.SourceNode)
 		if err != nil {
 			return nil, err
 		}

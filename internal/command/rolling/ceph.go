@@ -64,7 +64,7 @@ func (v *nodeRun) unsetNoout(ctx context.Context, s cluster.State) error {
 }
 
 func (v *nodeRun) writeNoout(ctx context.Context, s cluster.State, on bool) error {
-	return v.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ceph/flags/noout", pve.Params{"value": on}, nil)
+	return v.c.Nodes.API(s.SourceNode).Do(ctx, "PUT", "/cluster/ceph/flags/noout", pve.Params{"value": on}, nil)
 }
 
 // waitCeph waits until Ceph has recovered. It needs two good reads in a row, because the states of the placement groups are some

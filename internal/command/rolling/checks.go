@@ -217,7 +217,7 @@ func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenan
 	if err != nil {
 		return nil, err
 	}
-	tasks, err := v.c.ClusterTasks(ctx, s.Reader)
+	tasks, err := v.c.ClusterTasks(ctx, s.SourceNode)
 	if err != nil {
 		return nil, err
 	}

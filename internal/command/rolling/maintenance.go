@@ -28,7 +28,7 @@ func (v *nodeRun) inOthersMaintenance(ctx context.Context, s cluster.State) (boo
 		return false, nil
 	}
 
-	m, err := maintenance.ReadHAManager(ctx, v.c, s.Reader)
+	m, err := maintenance.ReadHAManager(ctx, v.c, s.SourceNode)
 	return m.Requested(v.Node), err
 }
 

@@ -519,7 +519,7 @@ func (v *nodeRun) describeLeftovers(ctx context.Context) (state, undo []string) 
 	}
 
 	n, _ := s.Node(v.Node)
-	manager, err := maintenance.ReadHAManager(ctx, v.c, s.Reader)
+	manager, err := maintenance.ReadHAManager(ctx, v.c, s.SourceNode)
 	inMaintenance := manager.Requested(v.Node) || n.HA == pve.HANodeMaintenance
 	if inMaintenance {
 		state = append(state, v.Node+" is in maintenance mode")

@@ -80,7 +80,7 @@ func (u Update) willReboot(node string, h Host, resumed bool) bool {
 // first. The node that runs the update comes last. The HA master comes just before it, because another node has to take over that
 // role when it goes into maintenance mode.
 func nextNode(ctx context.Context, c *operation.Cluster, s cluster.State, left []string, saved *savedUpdate) (*NodeUpdate, error) {
-	m, err := maintenance.ReadHAManager(ctx, c, s.Reader)
+	m, err := maintenance.ReadHAManager(ctx, c, s.SourceNode)
 	if err != nil {
 		return nil, err
 	}

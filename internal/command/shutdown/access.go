@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// findReader selects the reader, the node whose API is asked about the whole cluster. It prefers a node with quorum. In a shutdown
+// findSourceNode selects the reader, the node whose API is asked about the whole cluster. It prefers a node with quorum. In a shutdown
 // with a time limit, it first asks the nodes with a short timeout. If none answers, it asks them again with the normal timeout.
-func (s *session) findReader(ctx context.Context) {
+func (s *session) findSourceNode(ctx context.Context) {
 	limit := s.firstTryTimeout()
 	best := s.bestView(ctx, limit)
 	if best.Node == "" && limit < answerTimeout {
@@ -179,7 +179,7 @@ func (s *session) hasLeft(ctx context.Context, node string) bool {
 	}
 	// The list of members may be from before the node left, so read it again.
 	if s.online(node) {
-		s.findReader(ctx)
+		s.findSourceNode(ctx)
 	}
 
 	return s.reader() != "" && s.reader() != node && !s.online(node)

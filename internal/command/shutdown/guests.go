@@ -15,7 +15,7 @@ import (
 
 // refresh reads the nodes and their guests again, and saves what is new: guests can start and nodes can boot at any time.
 func (v *shutdownRun) refresh(ctx context.Context) error {
-	v.findReader(ctx)
+	v.findSourceNode(ctx)
 	v.findNodes()
 	_ = v.readGuests(ctx) // v.nodes keeps the error of each node, and reportRunning reports it
 	return v.save(ctx)

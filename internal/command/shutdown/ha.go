@@ -106,7 +106,7 @@ func (v *shutdownRun) powerOffNeedsDisarm(ctx context.Context) bool {
 // disarmUntil disarms HA, and waits at most limit for the result. It gives up earlier if isOver returns true, which is needed
 // because a newer request can shorten the time limit.
 func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOver func() bool) error {
-	v.findReader(ctx)
+	v.findSourceNode(ctx)
 	if !v.usesHA() || !v.quorate() {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	legacy := false // Proxmox VE is older than 9.2, and has no command disarm-ha
 	w := v.newWait("HA to be disarmed", min(haTimeout, limit))
 	err := v.poll(ctx, w, func(ctx context.Context) (_ bool, _ string, err error) {
-		v.findReader(ctx)
+		v.findSourceNode(ctx)
 		if !v.quorate() || isOver() {
 			return false, "", errors.New("the quorum is lost, or the time is over")
 		}
@@ -352,7 +352,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 	resets := map[string]*operation.HAReset{}
 	w := progress.Wait{For: "HA to end the state error", Until: v.Clock.Now().Add(haTimeout)}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
-		v.findReader(ctx)
+		v.findSourceNode(ctx)
 		if !v.quorate() {
 			return false, "", errQuorumLost
 		}
@@ -437,7 +437,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 	asked := false
 	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: crmHint}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
-		v.findReader(ctx)
+		v.findSourceNode(ctx)
 		if !v.quorate() {
 			return false, "", errQuorumLost
 		}

@@ -151,7 +151,7 @@ func TestShutdownWithATimeLimitWaitsForASlowAPIOnlyIfThereIsNoOtherWay(t *testin
 		s.known.Request = request{Off: true, End: l.Fake.Now().Add(2 * time.Minute), Within: 2 * time.Minute}
 		s.exchangeWithAll(t.Context())
 
-		s.findReader(t.Context())
+		s.findSourceNode(t.Context())
 		n := s.readNode(t.Context(), "pve2")
 
 		if !s.quorate() || n.err != nil || len(n.guests) != 2 || waited > c.tries*urgentTimeout {
@@ -175,7 +175,7 @@ func TestShutdownWithATimeLimitDoesNotWaitForANodeThatHasCrashed(t *testing.T) {
 	l.Cluster.Nodes = slowSet{l.Cluster.Nodes, time.Hour, &waited}
 	s := newSession(l.Cluster, "shutdown", "pve1")
 	s.known.Request = request{Off: true, End: l.Fake.Now().Add(2 * time.Minute), Within: 2 * time.Minute}
-	s.findReader(t.Context())
+	s.findSourceNode(t.Context())
 	if err := l.Fake.SetNodeDown(2, true); err != nil {
 		t.Fatal(err)
 	}

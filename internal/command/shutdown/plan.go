@@ -24,7 +24,7 @@ func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownRepor
 	if len(s.answering()) == 0 {
 		return nil, s.whyNoAnswer(ctx)
 	}
-	s.findReader(ctx)
+	s.findSourceNode(ctx)
 	v := s.newShutdownRun(request{})
 	err := v.plan(ctx, d.request(s, c.Clock.Now()))
 	if err != nil && d.Within == 0 {

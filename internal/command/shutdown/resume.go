@@ -280,7 +280,7 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 
 // readOnView reads the saved state. Without quorum, it wakes the other nodes instead.
 func (u *unit) readOnView(ctx context.Context, now time.Time) onView {
-	u.findReader(ctx)
+	u.findSourceNode(ctx)
 	view := onView{here: u.here, quorate: u.quorate()}
 	if view.quorate {
 		view.state, _, view.stateErr = u.loadState(ctx)

@@ -349,7 +349,7 @@ func (s *session) noticeLostWorker(ctx context.Context) {
 		return
 	}
 
-	s.findReader(ctx)
+	s.findSourceNode(ctx)
 	if s.quorate() && !s.online(w.Node) {
 		s.giveUpWorker(w.ID)
 	}

@@ -121,7 +121,7 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 	needsReader := d.Within == 0 || readerStaysOn
 	if needsReader {
 		s.exchangeWithAll(ctx)
-		s.findReader(ctx)
+		s.findSourceNode(ctx)
 	}
 	if d.Within == 0 {
 		if err := s.waitForOthers(ctx); err != nil {
@@ -351,7 +351,7 @@ func (v *shutdownRun) confirmWorker(ctx context.Context) error {
 
 // begin takes the cluster lock, reads the cluster, and saves the state that the start needs.
 func (v *shutdownRun) begin(ctx context.Context) error {
-	v.findReader(ctx)
+	v.findSourceNode(ctx)
 	v.takeLock(ctx, "shutdown")
 	err := v.plan(ctx, v.wanted())
 	v.report.Planned = false

@@ -71,7 +71,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *S
 		case w.Ended && w.Start != nil && !ofEarlierStart:
 			return w.Start, nil
 		case !works:
-			s.findReader(ctx)
+			s.findSourceNode(ctx)
 			if !s.quorate() {
 				s.wakeForQuorum(ctx, wake)
 				break

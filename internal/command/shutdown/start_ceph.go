@@ -137,7 +137,7 @@ const cephReadTimeout = 30 * time.Second
 func (v *startRun) readCeph(ctx context.Context) (*cluster.Ceph, error) {
 	ctx, cancel := context.WithTimeout(ctx, cephReadTimeout)
 	defer cancel()
-	s := cluster.State{Reader: v.reader()}
+	s := cluster.State{SourceNode: v.reader()}
 	for _, n := range v.Names {
 		s.Nodes = append(s.Nodes, cluster.Node{Name: n, Online: v.online(n) && v.peer(n).answers})
 	}

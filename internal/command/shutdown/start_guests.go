@@ -110,7 +110,7 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
-	v.findReader(ctx)
+	v.findSourceNode(ctx)
 	if !v.quorate() {
 		return errQuorumLost
 	}

@@ -124,7 +124,7 @@ func (v *startRun) awaitHAStops(ctx context.Context) error {
 	w := progress.Wait{For: "an HA master to drop the commands of the shutdown", Until: v.Clock.Now().Add(haTimeout), End: crmHint}
 	asked := false
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
-		v.findReader(ctx)
+		v.findSourceNode(ctx)
 		if !v.quorate() {
 			return false, "", errQuorumLost
 		}

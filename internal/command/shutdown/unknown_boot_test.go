@@ -44,7 +44,7 @@ func TestShutdownDoesNotRepeatAFailedReadForABootingNode(t *testing.T) {
 		s := newSession(l.Cluster, "shutdown", "pve1")
 		s.exchangeWithAll(t.Context())
 		v := s.newShutdownRun(request{})
-		s.findReader(t.Context())
+		s.findSourceNode(t.Context())
 		if err := v.plan(t.Context(), request{}); err != nil {
 			t.Fatal(err)
 		}

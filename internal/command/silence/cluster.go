@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // inOwnAlertmanager completes a selector for the user's own Alertmanager, which can serve several clusters with the same node names and
 // VMIDs. If the user has named no cluster, it takes the only one that has alerts, and fails if several have.
-func (s Selection) inOwnAlertmanager(ctx context.Context, p client.Pager, selector client.Selector) (client.Selector, error) {
+func (s Selection) inOwnAlertmanager(ctx context.Context, p prom.Client, selector prom.Selector) (prom.Selector, error) {
 	namesNodeOrGuest := selector.Node != "" || selector.Guest != 0
 	if namesNodeOrGuest && s.Labels["cluster"] == "" {
 		switch clusters := clustersWithAlerts(ctx, p); len(clusters) {
@@ -22,7 +22,7 @@ func (s Selection) inOwnAlertmanager(ctx context.Context, p client.Pager, select
 			selector.Labels = map[string]string{"cluster": clusters[0]}
 			maps.Copy(selector.Labels, s.Labels)
 		default:
-			return client.Selector{}, fmt.Errorf("this Alertmanager has alerts of the clusters %s: select one, as with --label cluster=%s",
+			return prom.Selector{}, fmt.Errorf("this Alertmanager has alerts of the clusters %s: select one, as with --label cluster=%s",
 				plaintext.Line(strings.Join(clusters, ", ")), plaintext.Line(clusters[0]))
 		}
 	}
@@ -35,7 +35,7 @@ func (s Selection) inOwnAlertmanager(ctx context.Context, p client.Pager, select
 
 // clustersWithAlerts returns the sorted names of the clusters for which one of Quorate's alerts fires. It returns none if the alerts
 // cannot be read, so that silencing still works.
-func clustersWithAlerts(ctx context.Context, p client.Pager) []string {
+func clustersWithAlerts(ctx context.Context, p prom.Client) []string {
 	alerts, err := p.Alerts(ctx, `subject!=""`, `cluster!=""`)
 	if err != nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -63,12 +63,12 @@ func (s Selection) IsWholeNode() bool {
 // Resolve returns the selector for Alertmanager. It fails if Prometheus knows no alert or no node of the given name, because such a silence
 // would match nothing. If there is no Prometheus or it does not answer, these checks are skipped, so that silencing still works. Only a
 // guest that is given by name cannot be resolved without Prometheus.
-func (s Selection) Resolve(ctx context.Context, p client.Pager) (client.Selector, error) {
-	selector := client.Selector{Alert: s.Alert, Node: s.Node, Guest: s.Guest.ID.VMID, Labels: s.Labels}
+func (s Selection) Resolve(ctx context.Context, p prom.Client) (prom.Selector, error) {
+	selector := prom.Selector{Alert: s.Alert, Node: s.Node, Guest: s.Guest.ID.VMID, Labels: s.Labels}
 	if s.Guest.Name != "" {
 		guest, err := findGuest(ctx, p, s.Guest)
 		if err != nil {
-			return client.Selector{}, err
+			return prom.Selector{}, err
 		}
 		selector.Guest = guest.VMID
 	}
@@ -76,12 +76,12 @@ func (s Selection) Resolve(ctx context.Context, p client.Pager) (client.Selector
 		return s.inOwnAlertmanager(ctx, p, selector)
 	}
 	if err := checkAlert(ctx, p, s.Alert); err != nil {
-		return client.Selector{}, err
+		return prom.Selector{}, err
 	}
 	return selector, checkNode(ctx, p, s.Node)
 }
 
-func findGuest(ctx context.Context, p client.Pager, guest pve.GuestSelector) (pve.Guest, error) {
+func findGuest(ctx context.Context, p prom.Client, guest pve.GuestSelector) (pve.Guest, error) {
 	guests, err := p.Guests(ctx)
 	if err != nil {
 		return pve.Guest{}, fmt.Errorf("%w: write the ID of %s, such as vm:100", err, guest)
@@ -90,7 +90,7 @@ func findGuest(ctx context.Context, p client.Pager, guest pve.GuestSelector) (pv
 }
 
 // checkAlert returns an error if Prometheus has alert rules, but none of this name. If the rules cannot be read, any name passes.
-func checkAlert(ctx context.Context, p client.Pager, name string) error {
+func checkAlert(ctx context.Context, p prom.Client, name string) error {
 	if name == "" {
 		return nil
 	}
@@ -107,7 +107,7 @@ func checkAlert(ctx context.Context, p client.Pager, name string) error {
 }
 
 // checkNode returns an error if Prometheus knows nodes, but none of this name. If the nodes cannot be read, any name passes.
-func checkNode(ctx context.Context, p client.Pager, name string) error {
+func checkNode(ctx context.Context, p prom.Client, name string) error {
 	if name == "" {
 		return nil
 	}
@@ -119,7 +119,7 @@ func checkNode(ctx context.Context, p client.Pager, name string) error {
 }
 
 // Matched returns the name and summary of each firing alert that the silence suppresses.
-func Matched(ctx context.Context, p client.Pager, s client.Silence) ([]string, error) {
+func Matched(ctx context.Context, p prom.Client, s prom.Silence) ([]string, error) {
 	alerts, err := p.Alerts(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the alerts from Alertmanager: %w", err)
@@ -135,22 +135,22 @@ func Matched(ctx context.Context, p client.Pager, s client.Silence) ([]string, e
 }
 
 // Find returns the silences that have the given IDs, without duplicates. A unique prefix of an ID is enough.
-func Find(all []client.Silence, ids ...string) ([]client.Silence, error) {
-	var chosen []client.Silence
+func Find(all []prom.Silence, ids ...string) ([]prom.Silence, error) {
+	var chosen []prom.Silence
 	for _, id := range ids {
 		s, err := findOne(all, id)
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(chosen, func(other client.Silence) bool { return other.IDs[0] == s.IDs[0] }) {
+		if !slices.ContainsFunc(chosen, func(other prom.Silence) bool { return other.IDs[0] == s.IDs[0] }) {
 			chosen = append(chosen, s)
 		}
 	}
 	return chosen, nil
 }
 
-func findOne(all []client.Silence, id string) (client.Silence, error) {
-	var found []client.Silence
+func findOne(all []prom.Silence, id string) (prom.Silence, error) {
+	var found []prom.Silence
 	for _, s := range all {
 		if id != "" && slices.ContainsFunc(s.IDs, func(one string) bool { return strings.HasPrefix(one, id) }) {
 			found = append(found, s)
@@ -158,9 +158,9 @@ func findOne(all []client.Silence, id string) (client.Silence, error) {
 	}
 	switch len(found) {
 	case 0:
-		return client.Silence{}, fmt.Errorf("no silence has the ID %q: see `quorate silence list`", id)
+		return prom.Silence{}, fmt.Errorf("no silence has the ID %q: see `quorate silence list`", id)
 	case 1:
 		return found[0], nil
 	}
-	return client.Silence{}, fmt.Errorf("the IDs of %d silences begin with %q: write more of the ID", len(found), id)
+	return prom.Silence{}, fmt.Errorf("the IDs of %d silences begin with %q: write more of the ID", len(found), id)
 }

@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 )
 
 // pagerWithGuests returns a pager that has three guests, and a silence for the first one.
-func pagerWithGuests(t *testing.T) client.Pager {
+func pagerWithGuests(t *testing.T) prom.Client {
 	answers := map[string]string{
 		"/api/v1/query": `{"status": "success", "data": {"resultType": "vector", "result": [
 			{"metric": {"id": "qemu/100", "name": "mail"}, "value": [1, "1"]},
@@ -23,7 +23,7 @@ func pagerWithGuests(t *testing.T) client.Pager {
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, answers[r.URL.Path]) }))
 	t.Cleanup(server.Close)
-	return client.Direct(server.URL, server.URL)
+	return prom.Direct(server.URL, server.URL)
 }
 
 func TestAGuestIsSelectedInEachFormAndByAUniqueName(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // WriteTable writes the silences as a table for people. Times are shown in the time zone of the argument now.
-func WriteTable(w io.Writer, all []client.Silence, now time.Time) error {
+func WriteTable(w io.Writer, all []prom.Silence, now time.Time) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "There are no silences.")
 		return err

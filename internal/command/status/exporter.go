@@ -41,7 +41,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	n.exporter = &exporter
 
 	var refused []string
-	read := func(name, what string) collector.Facts {
+	read := func(name, what string) collector.MetricSet {
 		facts, isRefused := n.readCollector(ctx, exporter, node, name, what)
 		if isRefused {
 			refused = append(refused, what)
@@ -73,7 +73,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 // added to n.blind.
 func (n *nodeReport) readCollector(
 	ctx context.Context, exporter nodes.Exporter, node, name, what string,
-) (facts collector.Facts, isRefused bool) {
+) (facts collector.MetricSet, isRefused bool) {
 	addBlind := func(why string) {
 		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: why})
 	}
@@ -98,7 +98,7 @@ func (n *nodeReport) readCollector(
 }
 
 // parseCollector returns the metrics in the answer of a collector. A collector that fails can still have some.
-func parseCollector(answer string, readErr error) (collector.Facts, error) {
+func parseCollector(answer string, readErr error) (collector.MetricSet, error) {
 	if readErr != nil {
 		return nil, errors.New("does not answer")
 	}
@@ -106,7 +106,7 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sends no valid metrics (%w)", err)
 	}
-	facts := collector.Facts(families)
+	facts := collector.MetricSet(families)
 	if facts.Is(metricname.ScrapeCollectorSuccess, 0) {
 		return facts, errors.New("fails")
 	}

@@ -36,7 +36,7 @@ func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (e
 		}
 	}
 	found, _ := parallel.MapLimit(off, maxParallelGuests, func(g pve.Guest) (stoppedGuest, error) {
-		return readStopped(ctx, c.Nodes.API(s.Reader), g), nil // the error is in the result
+		return readStopped(ctx, c.Nodes.API(s.SourceNode), g), nil // the error is in the result
 	})
 	for i, g := range found {
 		if g.err == nil {

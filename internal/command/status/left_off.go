@@ -18,7 +18,7 @@ func readLeftOff(ctx context.Context, c *operation.Cluster, s *cluster.State) er
 	if !slices.ContainsFunc(s.Guests, isUnexplained) {
 		return nil
 	}
-	leftOff, err := c.ReadLeftOff(ctx, s.Reader)
+	leftOff, err := c.ReadLeftOff(ctx, s.SourceNode)
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func readLeftOff(ctx context.Context, c *operation.Cluster, s *cluster.State) er
 		if !isListed || !isUnexplained(g) {
 			continue
 		}
-		tasks, err := pve.ReadGuestTasks(ctx, c.Nodes.API(s.Reader), g)
+		tasks, err := pve.ReadGuestTasks(ctx, c.Nodes.API(s.SourceNode), g)
 		if err != nil {
 			return err
 		}

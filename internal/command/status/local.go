@@ -111,7 +111,7 @@ func reportOf(a nodestatus.Answer) *Report {
 		Migrations: a.Migrations,
 		Risks:      a.Risks,
 		NotRead:    slices.Concat(a.Gaps, a.NotRead),
-		Pager:      &cluster.Pager{}, // not nil: an exporter gives a verdict only if it has a source of alerts
+		Pager:      &cluster.AlertState{}, // not nil: an exporter gives a verdict only if it has a source of alerts
 		answer:     &a,
 	}
 
@@ -122,7 +122,7 @@ func reportOf(a nodestatus.Answer) *Report {
 	r.Next, _ = cluster.Sentences(r.Risks)
 
 	if a.Tasks != nil {
-		r.Reader = a.Node
+		r.SourceNode = a.Node
 		r.Running = a.Tasks.Running
 		r.Failed = a.Tasks.Failed
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/internal/pve/migration"
 )
 
-// readMigrations reads the progress of the current migrations from their task logs. It sends all requests to r.Reader, because that
+// readMigrations reads the progress of the current migrations from their task logs. It sends all requests to r.SourceNode, because that
 // node is known to answer.
 func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks []pve.Task) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	tasks = slices.DeleteFunc(migration.Current(tasks, r.At), pve.Task.Failed) // failed ones are in Report.Failed
-	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.Reader) }, Now: c.Clock.Now}
+	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.SourceNode) }, Now: c.Clock.Now}
 	r.Migrations = follower.Read(ctx, tasks, r.state)
 	r.state.Migrations = r.Migrations
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve/migration"
 )
 
@@ -36,7 +36,7 @@ type nodeReport struct {
 	networks       []cluster.Network
 	badPorts       []cluster.BadPort
 	undelivered    []cluster.Undelivered
-	pager          *cluster.Pager
+	pager          *cluster.AlertState
 	pagerErr       error // why the pager could not be read, if the node has or may have one
 	notRead        []string
 	unchecked      []string // see cluster.State.Unchecked
@@ -54,7 +54,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		}
 	}
 
-	var own *cluster.Pager
+	var own *cluster.AlertState
 	var ownErr error
 	if c.Prometheus != "" {
 		own, ownErr = readOwnPrometheus(ctx, c.Prometheus, c.Name)
@@ -65,7 +65,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
 		if sshWorks := report.readPager(ctx, c, node); sshWorks {
 			report.readExporter(ctx, c.Nodes.Shell(node), node)
-			if node == r.Reader {
+			if node == r.SourceNode {
 				report.readAlertsFile(ctx, c.Nodes.Shell(node))
 			}
 		}
@@ -86,12 +86,12 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	pagers, errs := pagersOf(s, reports)
 	if c.Prometheus != "" {
 		part = cluster.PartAlerts
-		pagers = []*cluster.Pager{own}
+		pagers = []*cluster.AlertState{own}
 		errs = []error{ownErr}
 	}
-	s.SetPager(client.Best(pagers))
-	if s.Pager == nil || ownErr != nil {
-		s.Unread[part] = client.OneLine(errors.Join(errs...))
+	s.SetAlertState(prom.Best(pagers))
+	if s.AlertState == nil || ownErr != nil {
+		s.Unread[part] = prom.OneLine(errors.Join(errs...))
 	}
 }
 
@@ -140,11 +140,11 @@ func (r *Report) addNodeReports(names []string, reports []nodeReport) {
 
 // pagersOf returns the pager and the error of each report; both can be nil. The pagers of online nodes are first, because a pager that
 // is cut off from the cluster sees only its own node.
-func pagersOf(s *cluster.State, reports []nodeReport) (pagers []*cluster.Pager, errs []error) {
+func pagersOf(s *cluster.State, reports []nodeReport) (pagers []*cluster.AlertState, errs []error) {
 	for _, report := range reports {
 		errs = append(errs, report.pagerErr)
 		if n, _ := s.Node(pagerNode(report)); n.Online {
-			pagers = append([]*cluster.Pager{report.pager}, pagers...)
+			pagers = append([]*cluster.AlertState{report.pager}, pagers...)
 		} else {
 			pagers = append(pagers, report.pager)
 		}

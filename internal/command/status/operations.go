@@ -17,7 +17,7 @@ type Operation = progress.Operation
 // readOperations reads the records of long operations, such as a rolling update. Without quorum, an operation cannot update its record. The
 // record then gets old, and the operation is not shown as running.
 func readOperations(ctx context.Context, c *operation.Cluster, r *Report) {
-	node := r.Reader
+	node := r.SourceNode
 	if i := firstReadable(r.Answers, c.Name); node == "" && i >= 0 {
 		node = r.Answers[i].Node
 	}

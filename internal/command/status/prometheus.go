@@ -7,13 +7,13 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // readOwnPrometheus reads the alerts of a cluster from the user's own Prometheus. If that Prometheus reaches none of the cluster's
 // nodes, alerts can be missing. The function then returns an error together with the alerts that it has found.
-func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
-	p, err := client.Proxied(address, "").WithBundleNames().Problems(ctx, clusterName)
+func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.AlertState, error) {
+	p, err := prom.Proxied(address, "").WithBundleNames().Problems(ctx, clusterName)
 	if err != nil {
 		return nil, fmt.Errorf("your Prometheus cannot be read: %w", cmp.Or(errors.Unwrap(err), err))
 	}

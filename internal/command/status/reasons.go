@@ -29,7 +29,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 		err    error
 	}
 	found, _ := parallel.MapLimit(off, maxParallelGuests, func(g pve.Guest) (last lastStart, _ error) {
-		last.task, last.failed, last.err = pve.ReadFailedStart(ctx, c.Nodes.API(s.Reader), g)
+		last.task, last.failed, last.err = pve.ReadFailedStart(ctx, c.Nodes.API(s.SourceNode), g)
 		return last, nil // the error is in the result
 	})
 
@@ -64,12 +64,12 @@ func shouldRun(s *cluster.State, g pve.Guest) bool {
 	if slices.ContainsFunc(s.Crashed, func(crashed pve.Guest) bool { return crashed.VMID == g.VMID }) {
 		return true
 	}
-	if s.Pager == nil {
+	if s.AlertState == nil {
 		return false
 	}
 
-	isLost := slices.ContainsFunc(s.Pager.Lost, func(lost cluster.LastSeen) bool { return lost.VMID == g.VMID })
-	hasAlert := slices.ContainsFunc(s.Pager.Alerts, func(a cluster.Alert) bool { return a.Guest.ID == g.SID() })
+	isLost := slices.ContainsFunc(s.AlertState.Lost, func(lost cluster.LastSeen) bool { return lost.VMID == g.VMID })
+	hasAlert := slices.ContainsFunc(s.AlertState.Alerts, func(a cluster.Alert) bool { return a.Guest.ID == g.SID() })
 	return isLost || hasAlert
 }
 
@@ -93,7 +93,7 @@ func readEnded(ctx context.Context, s *cluster.State, names []string, reports []
 			exporters = append(exporters, report.exporter)
 		}
 	}
-	all, _ := parallel.Map(exporters, func(e *nodes.Exporter) (collector.Facts, error) {
+	all, _ := parallel.Map(exporters, func(e *nodes.Exporter) (collector.MetricSet, error) {
 		out, err := e.ReadAll(ctx)
 		facts, _ := parseCollector(out.Stdout, err)
 		return facts, nil

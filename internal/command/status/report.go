@@ -29,16 +29,16 @@ type Report struct {
 	Answers []cluster.Answer `json:"voices"` // of the nodes in the cluster file
 	// The following values come from one node with quorum. Without quorum, most of them are missing, because a node then has only
 	// outdated values of the others.
-	Reader  string         `json:"toldBy,omitempty"`
-	Votes   *pve.Votes     `json:"votes,omitempty"`
-	Nodes   []cluster.Node `json:"nodes,omitempty"`
-	HA      *HA            `json:"ha,omitempty"`
-	Ceph    *cluster.Ceph  `json:"ceph,omitempty"`
-	Locked  []string       `json:"lockedGuests,omitempty"`
-	Running []Task         `json:"runningTasks,omitempty"`
-	Failed  []Task         `json:"failedTasks,omitempty"` // in the last 24 hours
-	Losses  []Loss         `json:"losses,omitempty"`
-	Next    []string       `json:"next,omitempty"` // risks that are no problem yet
+	SourceNode string         `json:"toldBy,omitempty"`
+	Votes      *pve.Votes     `json:"votes,omitempty"`
+	Nodes      []cluster.Node `json:"nodes,omitempty"`
+	HA         *HA            `json:"ha,omitempty"`
+	Ceph       *cluster.Ceph  `json:"ceph,omitempty"`
+	Locked     []string       `json:"lockedGuests,omitempty"`
+	Running    []Task         `json:"runningTasks,omitempty"`
+	Failed     []Task         `json:"failedTasks,omitempty"` // in the last 24 hours
+	Losses     []Loss         `json:"losses,omitempty"`
+	Next       []string       `json:"next,omitempty"` // risks that are no problem yet
 
 	// Migrations are the running migrations, and the latest of those that have succeeded in the last two minutes.
 	Migrations []migration.Progress `json:"migrations,omitempty"`
@@ -47,9 +47,9 @@ type Report struct {
 	Drills []Drill `json:"drills,omitzero"`
 
 	// Details has the entries of Problems and Unknown as structured data, in the order of the text. Risks has those of Next.
-	Details []cluster.Problem `json:"details,omitempty"`
-	Risks   []cluster.Problem `json:"risks,omitempty"`
-	Pager   *cluster.Pager    `json:"pager,omitempty"` // the alerts; missing if no pager was read
+	Details []cluster.Problem   `json:"details,omitempty"`
+	Risks   []cluster.Problem   `json:"risks,omitempty"`
+	Pager   *cluster.AlertState `json:"pager,omitempty"` // the alerts; missing if no pager was read
 
 	state     cluster.State
 	exporters map[string]*nodes.Exporter // the exporters that work, by node
@@ -96,7 +96,7 @@ func (r *Report) fill(accept []string) {
 	r.Risks = found.Risks
 	r.Next, _ = cluster.Sentences(found.Risks)
 
-	r.Pager = s.Pager
+	r.Pager = s.AlertState
 	r.Votes = s.Votes
 	r.Nodes = s.Nodes
 	if s.HA != nil {

@@ -54,7 +54,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 		return []string{"cannot read " + text}
 	}
 
-	storage, _, err := c.RBDStorage(ctx, s.Reader)
+	storage, _, err := c.RBDStorage(ctx, s.SourceNode)
 	if err != nil {
 		return unread("the storages on Ceph", err)
 	}
@@ -66,7 +66,7 @@ func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []s
 		Time  pve.Int         `json:"time"`
 		Used  measured.Number `json:"used"`
 		Total measured.Number `json:"total"`
-	}](ctx, c.Nodes.API(s.Reader), "/nodes/"+s.Reader+"/storage/"+storage+"/rrddata?timeframe=month&cf=AVERAGE")
+	}](ctx, c.Nodes.API(s.SourceNode), "/nodes/"+s.SourceNode+"/storage/"+storage+"/rrddata?timeframe=month&cf=AVERAGE")
 	if err != nil {
 		return unread("the usage history of storage "+storage, err)
 	}

@@ -29,7 +29,7 @@ func readSilences(ctx context.Context, s *cluster.State, names []string, reports
 			silent = append(silent, report)
 		}
 	}
-	all, _ := parallel.Map(silent, func(report nodeReport) (collector.Facts, error) {
+	all, _ := parallel.Map(silent, func(report nodeReport) (collector.MetricSet, error) {
 		out, err := report.exporter.ReadAll(ctx)
 		facts, _ := parseCollector(out.Stdout, err)
 		return facts, nil

@@ -62,8 +62,8 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	}
 
 	// Read the state of the cluster, and then add what only the single nodes know.
-	r.Reader = found.Quorate.Node
-	if r.Reader != "" {
+	r.SourceNode = found.Quorate.Node
+	if r.SourceNode != "" {
 		readWithQuorum(ctx, c, r, found.Quorate)
 	} else {
 		readWithoutQuorum(ctx, c, r)
@@ -75,7 +75,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	readFromNodes(ctx, c, r)
 	r.readOptional(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
 	var unread []string
-	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
+	if r.SourceNode != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
 		unread = readMore(ctx, c, &r.state)
 	}
 
@@ -158,15 +158,15 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 		return readCrashed(ctx, c, &r.state)
 	})
 	r.readOptional(ctx, "guests that an operation has left off", func(ctx context.Context) error { return readLeftOff(ctx, c, &r.state) })
-	r.readOptional(ctx, "names of guests", func(ctx context.Context) error { return readNames(ctx, c, &r.state, r.Reader) })
+	r.readOptional(ctx, "names of guests", func(ctx context.Context) error { return readNames(ctx, c, &r.state, r.SourceNode) })
 	r.readOptional(ctx, "the state of `quorate shutdown`", func(ctx context.Context) (err error) {
-		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)
+		r.state.Shutdown, err = shutdown.Began(ctx, c, r.SourceNode)
 		return err
 	})
 
-	r.readOptional(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c.Nodes.Shell(r.Reader), r) })
+	r.readOptional(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c.Nodes.Shell(r.SourceNode), r) })
 	r.readOptional(ctx, "corosync links", func(ctx context.Context) error {
-		links, err := c.ReadLinks(ctx, r.Reader)
+		links, err := c.ReadLinks(ctx, r.SourceNode)
 		for _, l := range links {
 			if !l.Connected {
 				r.state.Links = append(r.state.Links, l.Link)
@@ -218,20 +218,20 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 			})
 		}
 
-		// Try each node until Ceph answers. ReadCeph asks the node in r.state.Reader, so set that field only for this call.
+		// Try each node until Ceph answers. ReadCeph asks the node in r.state.SourceNode, so set that field only for this call.
 		if r.state.Ceph == nil || r.state.Ceph.Silent {
-			r.state.Reader = a.Node
+			r.state.SourceNode = a.Node
 			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partTimeout, func(ctx context.Context) error {
 				return c.StateReader().ReadCeph(ctx, &r.state)
 			})
-			r.state.Reader = ""
+			r.state.SourceNode = ""
 		}
 	}
 }
 
 // readTasks reads the tasks that run, and those that have failed in the last 24 hours.
 func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
-	rows, err := c.ClusterTasks(ctx, r.Reader)
+	rows, err := c.ClusterTasks(ctx, r.SourceNode)
 	if err != nil {
 		return err
 	}

@@ -109,7 +109,7 @@ func (r *Report) sections() []verdict.Section {
 
 // taskSection lists tasks, locked guests and what could not be read.
 func (r *Report) taskSection() (s verdict.Section) {
-	if r.Reader == "" {
+	if r.SourceNode == "" {
 		return s
 	}
 

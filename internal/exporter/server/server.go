@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/exporter/statuspage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/manual/site"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
@@ -32,7 +32,7 @@ type Config struct {
 	Self    prometheus.Gatherer // metrics about this process, in /metrics only
 	PVE     webpage.Page        // served at /pve; nil disables that path
 	History *history.Recent     // events and charts for the status page
-	Alerts  *client.Finder      // reads the alerts of a pager; with nil, no page shows alerts
+	Alerts  *prom.Finder        // reads the alerts of a pager; with nil, no page shows alerts
 	API     pve.API             // for tasks and migrations; with nil, only this node's migrations are shown
 
 	Operations func(context.Context) ([]progress.Record, error) // running operations for the status page; may be nil
@@ -96,7 +96,7 @@ func New(cfg Config) (*Server, error) {
 		mux.Handle("GET /pve", s.share(cfg.PVE))
 	}
 	if cfg.Alerts != nil {
-		mux.Handle("GET "+client.FinderPath, s.share(alertsPage{cfg.Alerts}))
+		mux.Handle("GET "+prom.FinderPath, s.share(alertsPage{cfg.Alerts}))
 	}
 
 	pages, err := statuspage.New(statuspage.Config{
@@ -113,7 +113,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("the page at /: %w", err)
 	}
 	mux.Handle("GET /{$}", s.share(pages.Home))
-	mux.Handle("GET "+client.StoryPath, s.share(pages.Story))
+	mux.Handle("GET "+prom.StoryPath, s.share(pages.Story))
 	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(pages.Status)))
 	site.Register(mux)
 

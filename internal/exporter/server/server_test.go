@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -47,7 +47,7 @@ func newTestServer(t *testing.T, left chan<- time.Duration) *Server {
 	self := prometheus.NewRegistry()
 	self.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "self_sample", Help: "Ours."}, func() float64 { return 1 }))
 	s, err := New(Config{
-		Scraper: e, Self: self, History: &history.Recent{Pager: client.Direct(testkit.Address(t), "")}, DefaultTimeout: 10 * time.Second, Offset: 250 * time.Millisecond, MaxRequests: 2, Log: log,
+		Scraper: e, Self: self, History: &history.Recent{Pager: prom.Direct(testkit.Address(t), "")}, DefaultTimeout: 10 * time.Second, Offset: 250 * time.Millisecond, MaxRequests: 2, Log: log,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -33,7 +33,7 @@ type backups struct {
 	replicas                           map[int][]history.Replication // by VMID
 }
 
-func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondition, latest history.Latest) backups {
+func newBackups(f collector.MetricSet, s cluster.State, guests []verdict.GuestCondition, latest history.Latest) backups {
 	hasReplicasFromAPI := s.Remote && f.By(metricname.SourceUp, "source")["replication"] == 1
 	b := backups{
 		state:             s,
@@ -70,9 +70,9 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 		}
 	}
 
-	if s.Pager != nil {
+	if s.AlertState != nil {
 		codes := []cluster.Code{cluster.BackupFailed, cluster.GuestBackupOld, cluster.GuestNotBackedUp, cluster.ReplicationFailed}
-		for _, a := range s.Pager.Alerts {
+		for _, a := range s.AlertState.Alerts {
 			if slices.Contains(codes, a.Code) {
 				b.alerts = append(b.alerts, a)
 			}
@@ -83,7 +83,7 @@ func newBackups(f collector.Facts, s cluster.State, guests []verdict.GuestCondit
 
 // ownBackups returns the Unix time of the last backup of each guest that this exporter watches. It ignores a backup that is older than the
 // guest, because that backup belongs to an earlier guest with the same ID.
-func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
+func ownBackups(f collector.MetricSet, s cluster.State) map[string]float64 {
 	saved := f.By(metricname.GuestBackupTimestamp, "id")
 	replaced := f.By(metricname.GuestReplacedTimestamp, "id")
 	created := f.By(metricname.GuestCreatedTimestamp, "id")
@@ -98,7 +98,7 @@ func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 
 // replicasByGuest returns the replication jobs by VMID. If both this node and the pager have a job, this node's values are used, because
 // those of the pager can be a minute old.
-func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history.Replication {
+func replicasByGuest(f collector.MetricSet, latest history.Latest) map[int][]history.Replication {
 	jobs := map[string]history.Replication{}
 	maps.Copy(jobs, latest.Replication)
 	synced := f.By(metricname.PVEReplicationLastSyncTimestamp, "id")
@@ -268,7 +268,7 @@ func (b backups) replication(g verdict.GuestCondition) (c cell) {
 
 	node, _ := b.state.Node(g.Node)
 	isReadRemotely := b.allReplicas && node.Online
-	if texts == nil && g.Node != b.state.Reader && !isReadRemotely {
+	if texts == nil && g.Node != b.state.SourceNode && !isReadRemotely {
 		return notKnown()
 	}
 	c.Text = strings.Join(texts, "; ")

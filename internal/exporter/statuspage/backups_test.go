@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 func TestAFailedReplicationWithoutAnAlertHasATile(t *testing.T) {
@@ -60,7 +60,7 @@ func TestTheTableOfBackupsNamesWhatWasNotRead(t *testing.T) {
 func TestTheRowOfAGuestAgreesWithItsAlerts(t *testing.T) {
 	facts := told(t, with(sample{nodes: 3, guests: 3}.metrics(), `quorate_guest_backup_timestamp_seconds{id="qemu/100"} 6400`))
 	v := viewOf(facts, time.Unix(10000, 0), remembered{
-		pager: &cluster.Pager{Alerts: []cluster.Alert{
+		pager: &cluster.AlertState{Alerts: []cluster.Alert{
 			{Code: cluster.GuestNotBackedUp, Severity: cluster.Warning, Guest: cluster.Guest{ID: "vm:100"}, Firing: true},
 			{Code: cluster.ReplicationFailed, Severity: cluster.Warning, Detail: "101-0", Firing: true},
 			{Code: cluster.ReplicationFailed, Severity: cluster.Warning, Detail: "102-0", Firing: true},

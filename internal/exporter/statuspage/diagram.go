@@ -88,7 +88,7 @@ func (all marks) HTML() template.HTML {
 }
 
 func newDiagram(
-	f collector.Facts, s cluster.State, problems []cluster.Problem, guests []verdict.GuestCondition, load loads, faulty faultIndex,
+	f collector.MetricSet, s cluster.State, problems []cluster.Problem, guests []verdict.GuestCondition, load loads, faulty faultIndex,
 ) diagram {
 	boxes := map[string]*box{}
 	for _, n := range s.Nodes {
@@ -137,7 +137,7 @@ func newDiagram(
 }
 
 func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load loads, faulty faultIndex) *box {
-	b := &box{Name: n.Name, State: verdict.NodeCondition(s, n), IsNode: true, IsReader: n.Name == s.Reader}
+	b := &box{Name: n.Name, State: verdict.NodeCondition(s, n), IsNode: true, IsReader: n.Name == s.SourceNode}
 	b.IsMaster = n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
 	b.CPU, b.Memory = load.ofNode(n.Name, b.State, faulty)
 	b.Faults = faulty.cell(n.Name, b.State)

@@ -22,7 +22,7 @@ type link struct {
 
 // addLinks adds a line for each corosync link, with the state of each box on it. The states are as seen from this node, because corosync
 // reports only the links from this node to its peers.
-func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
+func (d *diagram) addLinks(f collector.MetricSet, s cluster.State) {
 	connected := map[cluster.Link]bool{}
 	numbers := map[string]bool{}
 	for l, v := range f.Each(metricname.CorosyncLinkConnected) {
@@ -100,7 +100,7 @@ func (d *diagram) addCephNetwork(s cluster.State, problems []cluster.Problem, ne
 // ownNetwork returns the network with a name as this node sees it, and whether this node uses it.
 func ownNetwork(s cluster.State, name string) (cluster.Network, bool) {
 	for _, n := range s.Networks {
-		if n.Node == s.Reader && n.Name == name {
+		if n.Node == s.SourceNode && n.Name == name {
 			return n, true
 		}
 	}

@@ -72,7 +72,7 @@ func TestTheDiagramMarksTheFault(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := viewOf(told(t, c.metrics), time.Now(), remembered{pager: &cluster.Pager{Alerts: c.alerts}})
+			v := viewOf(told(t, c.metrics), time.Now(), remembered{pager: &cluster.AlertState{Alerts: c.alerts}})
 			if d := cmp.Diff(c.want, describe(v.Diagram)); d != "" {
 				t.Error(d)
 			}

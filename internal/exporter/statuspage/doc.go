@@ -14,7 +14,6 @@
 //   - The pager is the Prometheus, Alertmanager and relay that Quorate installs on some nodes. The relay sends the notifications.
 //   - The state is what one node has read about the cluster. That node is the reader. The verdict is the list of problems (broken now)
 //     and risks (broken at the next failure) that follows from a state.
-//   - Facts are the metrics of one scrape, for lookup by name.
 //   - A story is the part of the verdict that the relay adds to the notification about an alert.
 //   - An operation is a long command that changes the cluster, such as a rolling update.
 //   - The status page has a header with the verdict, tiles with one summary each, cards that answer the questions of an ordinary

@@ -16,7 +16,7 @@ func isWarning(risk cluster.Problem) bool { return risk.Runbook != "" && !risk.A
 // work, and whose state would be green.
 type faultIndex map[string][]cluster.Problem
 
-func newFaultIndex(found verdict.Verdict) faultIndex {
+func newFaultIndex(found verdict.Health) faultIndex {
 	all := faultIndex{}
 	add := func(p cluster.Problem) {
 		isForecast := p.Code == cluster.HAFailoverImpossible // its node works; the tile "Node loss" shows it

@@ -75,7 +75,7 @@ func TestAWarningIsOrangeFromTheHeadlineToItsCell(t *testing.T) {
 
 func TestWithThePackageAWarningChangesTheHeadlineToo(t *testing.T) {
 	boot := cluster.Alert{Code: cluster.NodeRebootedUnexpectedly, Severity: cluster.Warning, Node: "pve2", Firing: true}
-	known := remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{boot}}, failover: &pve.Failover{}}
+	known := remembered{pager: &cluster.AlertState{Alerts: []cluster.Alert{boot}}, failover: &pve.Failover{}}
 	got := warningsOf(viewOf(told(t, sample{nodes: 3, guests: 3}.metrics()), time.Now(), known))
 
 	for _, want := range []string{"healthy, but with 1 warning", "tile Nodes", "box pve2", "Nodes pve2 Faults"} {

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/webpage"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 //go:embed home.html
@@ -35,7 +35,7 @@ type home struct {
 	policy string // Content-Security-Policy: the browser may load and run only what is inside the page
 
 	migrations *migrationReader
-	pager      *history.Refresher[*cluster.Pager]
+	pager      *history.Refresher[*cluster.AlertState]
 }
 
 // maxPagerAge is how long the last answer of the pager is shown while the next one is slow. It covers one refresh of an open page.
@@ -53,7 +53,7 @@ func newHome(cfg Config) (home, error) {
 	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now), pager: &history.Refresher[*cluster.Pager]{}}, nil
+	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now), pager: &history.Refresher[*cluster.AlertState]{}}, nil
 }
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
@@ -86,7 +86,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 
 // recentState is Config.readState for a page that refreshes itself. It scrapes only if the last scrape is not recent, and waits for the
 // pager no longer than for the history. awaitsAlerts reports whether the state lacks the pager for that reason.
-func (h home) recentState(ctx context.Context) (state cluster.State, facts collector.Facts, awaitsAlerts bool) {
+func (h home) recentState(ctx context.Context) (state cluster.State, facts collector.MetricSet, awaitsAlerts bool) {
 	awaitPager := h.pager.Refresh(ctx, 0, h.cfg.History.MaxWait, h.readPager)
 	state, facts = h.cfg.Scraper.RecentState(ctx, time.Now)
 	awaitPager()
@@ -99,7 +99,7 @@ func (h home) recentState(ctx context.Context) (state cluster.State, facts colle
 	return state, facts, awaitsAlerts
 }
 
-func (h home) readPager(ctx context.Context, _ time.Time) (*cluster.Pager, error) {
+func (h home) readPager(ctx context.Context, _ time.Time) (*cluster.AlertState, error) {
 	if h.cfg.Alerts == nil {
 		return nil, nil
 	}

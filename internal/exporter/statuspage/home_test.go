@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -25,14 +25,14 @@ import (
 func TestMain(m *testing.M) { testkit.Main(m) }
 
 // told reads metrics as a scrape has them.
-func told(t *testing.T, text string) collector.Facts {
+func told(t *testing.T, text string) collector.MetricSet {
 	t.Helper()
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return collector.NewFacts(slices.Collect(maps.Values(families)))
+	return collector.NewMetricSet(slices.Collect(maps.Values(families)))
 }
 
 const healthy = `
@@ -196,7 +196,7 @@ func TestTheHeadHasStartSilenceAndRunbookOfAnAlert(t *testing.T) {
 	now := time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC)
 	alert := cluster.Alert{Code: "CorosyncLinkFlapping", Severity: cluster.Warning, Summary: "<b>", Since: now.Add(-time.Hour), Firing: true, Silenced: true}
 	var b strings.Builder
-	if err := h.page.Execute(&b, viewOf(told(t, healthy), now, remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{alert}}})); err != nil {
+	if err := h.page.Execute(&b, viewOf(told(t, healthy), now, remembered{pager: &cluster.AlertState{Alerts: []cluster.Alert{alert}}})); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -264,7 +264,7 @@ func BenchmarkStatusPage(b *testing.B) {
 	}
 	b.Run("page", func(b *testing.B) {
 		for b.Loop() {
-			if err := h.page.Execute(io.Discard, viewOf(collector.NewFacts(all), time.Now(), remembered{})); err != nil {
+			if err := h.page.Execute(io.Discard, viewOf(collector.NewMetricSet(all), time.Now(), remembered{})); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -289,17 +289,17 @@ type remembered struct {
 	charts     []history.Chart
 	historyErr error
 	seen       []cluster.LastSeen
-	pager      *cluster.Pager
+	pager      *cluster.AlertState
 	pagerErr   error
 	probes     map[cluster.Link]cluster.LinkProbes
 }
 
 // viewOf makes the page of some metrics.
-func viewOf(f collector.Facts, now time.Time, known remembered) view {
+func viewOf(f collector.MetricSet, now time.Time, known remembered) view {
 	s := f.ClusterState(now)
 	s.Failover = known.failover
 	s.Probes = known.probes
-	s.SetPager(known.pager)
+	s.SetAlertState(known.pager)
 	s.Unread[cluster.PartPager] = known.pagerErr
 	s.LastSeen = known.seen
 	day := history.Day{Events: known.events, Charts: known.charts, Latest: known.latest}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 // overflowing is an expression for the elements that leave the screen, or whose content is cut off or must be scrolled.

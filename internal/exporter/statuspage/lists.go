@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/text/human"
@@ -30,7 +30,7 @@ func shownTables(all ...table) []table {
 // loads has the resource usage of nodes and guests, by their ID, such as node/pve1 or qemu/100.
 type loads struct{ cpu, cpus, memory, memorySize, disk, diskSize, uptime map[string]float64 }
 
-func newLoads(f collector.Facts) loads {
+func newLoads(f collector.MetricSet) loads {
 	return loads{
 		cpu:        f.By(metricname.PVECPUUsageRatio, "id"),
 		cpus:       f.By(metricname.PVECPUUsageLimit, "id"),
@@ -70,7 +70,7 @@ func (l loads) ofNode(name string, state verdict.Condition, faulty faultIndex) (
 	return l.cpuCell(id), memory
 }
 
-func nodeTable(s cluster.State, found verdict.Verdict, load loads, latest history.Latest, faulty faultIndex) table {
+func nodeTable(s cluster.State, found verdict.Health, load loads, latest history.Latest, faulty faultIndex) table {
 	t := table{
 		Title:   "Nodes",
 		Columns: []string{"Node", "State", "Faults", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
@@ -211,7 +211,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 			used.Severity = v.Severity
 		}
 
-		node := cmp.Or(v.Node, s.Reader)
+		node := cmp.Or(v.Node, s.SourceNode)
 		t.Rows = append(t.Rows, []cell{
 			plain(v.Name).at(placeOf(s, node, "storage/"+node+"/"+v.Name, anyTab)),
 			plain(v.Type),
@@ -239,7 +239,7 @@ const cephNotRead = "Unknown: the state of Ceph cannot be read."
 // cephIsUnknown reports whether the cluster may have daemons of Ceph whose state was not read.
 func cephIsUnknown(s cluster.State) bool { return s.Ceph == nil || s.Ceph.Silent }
 
-func osdTable(f collector.Facts, s cluster.State) table {
+func osdTable(f collector.MetricSet, s cluster.State) table {
 	t := table{Title: "OSDs", Columns: []string{"OSD", "Class", "Node", "State", "Used"}, Filters: []string{"Class", "Node", "State"}}
 	if cephIsUnknown(s) {
 		t.Note = cephNotRead

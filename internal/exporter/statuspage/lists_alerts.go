@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 const (
@@ -30,24 +30,24 @@ func alertTable(s cluster.State, core *history.CoreAlerts) table {
 		t.Note = "Unknown: " + err.Error()
 		t.Unknown = true
 		return t
-	case s.Pager == nil && core != nil:
+	case s.AlertState == nil && core != nil:
 		t.addCoreAlerts(*core, s.At)
 		return t
-	case s.Pager == nil && s.Remote: // without a Prometheus, the page has no such tab
+	case s.AlertState == nil && s.Remote: // without a Prometheus, the page has no such tab
 		return t
-	case s.Pager == nil:
+	case s.AlertState == nil:
 		t.Note = "Alerts need a Prometheus. Run `quorate setup --prometheus URL` to use your own, or `quorate pager install`."
 		return t
-	case s.Pager.Broken != "":
-		t.Note = "Unknown whether alerts are sent or silenced: " + s.Pager.Broken
+	case s.AlertState.Broken != "":
+		t.Note = "Unknown whether alerts are sent or silenced: " + s.AlertState.Broken
 		t.Unknown = true
-	case len(s.Pager.Alerts) == 0:
+	case len(s.AlertState.Alerts) == 0:
 		t.Note = "No alert fires."
 	default:
 		t.Note = "To stop the messages of an alert for some time, use `quorate silence`."
 	}
 
-	t.addAlerts(s.Pager.Alerts, s.At)
+	t.addAlerts(s.AlertState.Alerts, s.At)
 	return t
 }
 

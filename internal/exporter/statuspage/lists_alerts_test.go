@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 func TestWithTheCoreOnlyAnAnswerOfPrometheusMeansThatNoAlertFires(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 )
 
 // hardwareTable has the disks and temperature sensors of this node, or with a token the disks of all nodes.
-func hardwareTable(f collector.Facts, s cluster.State) table {
+func hardwareTable(f collector.MetricSet, s cluster.State) table {
 	t := table{Title: "Hardware", Columns: []string{"Device", "Kind", "State", "Used for", "Temperature", "Wear", "Model"}, Filters: []string{"Kind"}}
 	for _, d := range s.Disks {
 		var temperature, wear cell
@@ -63,7 +63,7 @@ func hardwareTable(f collector.Facts, s cluster.State) table {
 	case s.Remote:
 		t.Note = "The disks of all nodes, read twice a day, and when a bad one is replaced."
 	default:
-		t.Note = "The disks and sensors of " + cmp.Or(s.Reader, "this node") + ". Each node shows its own."
+		t.Note = "The disks and sensors of " + cmp.Or(s.SourceNode, "this node") + ". Each node shows its own."
 	}
 	return t
 }

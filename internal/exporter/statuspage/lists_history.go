@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 // shownEvents is the number of history rows that are visible until the user asks for more.
@@ -34,7 +34,7 @@ func (v *view) addHistory(day history.Day, err error) {
 }
 
 // addEventsCard adds the card of the events to the page of a remote exporter. It replaces that of the boots.
-func (v *view) addEventsCard(f collector.Facts, s cluster.State, day history.Day, err error) {
+func (v *view) addEventsCard(f collector.MetricSet, s cluster.State, day history.Day, err error) {
 	if day.CoreAlerts == nil {
 		return
 	}

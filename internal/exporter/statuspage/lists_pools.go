@@ -13,7 +13,7 @@ import (
 )
 
 // poolTable lists the Ceph pools. Sizes count the data once, not each replica, like STORED and MAX AVAIL in `ceph df`.
-func poolTable(f collector.Facts, s cluster.State, faulty faultIndex) table {
+func poolTable(f collector.MetricSet, s cluster.State, faulty faultIndex) table {
 	t := table{Title: "Pools", Columns: []string{"Pool", "Type", "State", "Copies", "Placement groups", "Used", "Free", "Quota"}}
 	if cephIsUnknown(s) {
 		t.Note = cephNotRead
@@ -48,7 +48,7 @@ func poolTable(f collector.Facts, s cluster.State, faulty faultIndex) table {
 		kept := formattedCell(copies, id, "%.0f")
 		kept.Note = formattedCell(needed, id, "configured, %.0f needed").Text
 		t.Rows = append(t.Rows, []cell{
-			plain(pool.Label("name")).at(placeOfNode(s, s.Reader, poolsTab)),
+			plain(pool.Label("name")).at(placeOfNode(s, s.SourceNode, poolsTab)),
 			plain(pool.Label("type")),
 			condition(verdict.PoolCondition(s, pgs)),
 			kept,
@@ -64,7 +64,7 @@ func poolTable(f collector.Facts, s cluster.State, faulty faultIndex) table {
 }
 
 // poolPGs counts the placement groups of a pool. If Ceph was read through the API, it counts those of all pools, which have no ID.
-func poolPGs(f collector.Facts, id string) verdict.PoolPGs {
+func poolPGs(f collector.MetricSet, id string) verdict.PoolPGs {
 	_, hasOnlySum := f.By(metricname.CephPGTotal, "pool_id")[""]
 	if hasOnlySum {
 		id = ""

@@ -12,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -99,7 +99,7 @@ func TestTheBarOfAFullRootDiskHasTheColourOfItsProblem(t *testing.T) {
 func TestAlertsThatWereNotReadAreUnknown(t *testing.T) {
 	for want, known := range map[string]remembered{
 		"Unknown: timeout": {pagerErr: errors.New("timeout")},
-		"Unknown whether alerts are sent or silenced: timeout": {pager: &cluster.Pager{Broken: "timeout"}},
+		"Unknown whether alerts are sent or silenced: timeout": {pager: &cluster.AlertState{Broken: "timeout"}},
 	} {
 		if l := listOf(t, viewOf(told(t, healthy), time.Now(), known), "Alerts"); l.Note != want || l.Fault() != cluster.Unknown {
 			t.Errorf("the tab is %q and says %q, want %q", l.Fault(), l.Note, want)
@@ -133,7 +133,7 @@ func TestTextStaysTextInTablesAndInTheDiagram(t *testing.T) {
 	metrics := strings.NewReplacer("gateway", `\"'><u>`, "prod", `\"'><u>`, "pve2", `\"'><u>`).Replace(sample{nodes: 3, guests: 3, faults: true}.metrics())
 	alert := cluster.Alert{Code: text, Severity: text, Node: text, Summary: text, Firing: true}
 	v := viewOf(told(t, metrics), time.Now(), remembered{
-		pager:      &cluster.Pager{Node: text, Alerts: []cluster.Alert{alert}},
+		pager:      &cluster.AlertState{Node: text, Alerts: []cluster.Alert{alert}},
 		events:     []history.Event{{Text: text}, {Text: text, Effect: true}},
 		historyErr: errors.New(text),
 		latest:     history.Latest{PoolUsed: map[string]float64{text: 0.95}},
@@ -153,7 +153,7 @@ func TestAPausedVMIsNotAmongTheRunningGuestsOfItsNode(t *testing.T) {
 		{VMID: 101, Kind: "qemu", Name: "db", Node: "pve1", Status: "paused"},
 	})
 
-	nodes := nodeTable(s, verdict.Verdict{}, loads{}, history.Latest{}, nil)
+	nodes := nodeTable(s, verdict.Health{}, loads{}, history.Latest{}, nil)
 	got := nodes.Rows[0][slices.Index(nodes.Columns, "Running guests")]
 	if got.Text != "1" || got.Note != "paused: vm:101 (db)" {
 		t.Errorf("got %q with the note %q", got.Text, got.Note)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
 )
@@ -49,7 +49,7 @@ func (m migrations) withoutFalseSuccesses(problems []cluster.Problem) migrations
 // readMigrations returns the migrations for the state and the metrics of a recent scrape.
 //
 // The scrape of a remote exporter has read their logs. That of a node has not, so the page follows a migration itself while one runs.
-func (h home) readMigrations(ctx context.Context, s cluster.State, f collector.Facts) (shown migrations) {
+func (h home) readMigrations(ctx context.Context, s cluster.State, f collector.MetricSet) (shown migrations) {
 	if s.Remote {
 		for _, p := range s.Migrations {
 			shown.All = append(shown.All, migrationRow{p})
@@ -57,9 +57,9 @@ func (h home) readMigrations(ctx context.Context, s cluster.State, f collector.F
 		return shown
 	}
 
-	if s.MayMigrate() || len(migration.Samples(s.Reader, f)) > 0 {
+	if s.MayMigrate() || len(migration.Samples(s.SourceNode, f)) > 0 {
 		families, _ := h.cfg.Scraper.Scrape(ctx, collector.Filter{Collect: []string{"migration"}}).Gather() // never fails
-		f = collector.NewFacts(families)
+		f = collector.NewMetricSet(families)
 	}
 	return h.migrations.read(ctx, s, f)
 }
@@ -129,13 +129,13 @@ func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task)
 	})
 }
 
-func (r *migrationReader) read(ctx context.Context, s cluster.State, f collector.Facts) migrations {
+func (r *migrationReader) read(ctx context.Context, s cluster.State, f collector.MetricSet) migrations {
 	var shown migrations
 	all, err := r.readLogs(ctx, s)
 	if err != nil {
 		shown.Unread = err.Error()
 	}
-	for _, p := range migration.WithSamples(all, migration.Samples(s.Reader, f), s) {
+	for _, p := range migration.WithSamples(all, migration.Samples(s.SourceNode, f), s) {
 		shown.All = append(shown.All, migrationRow{p})
 	}
 	return shown
@@ -167,7 +167,7 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 // follow returns the progress of tasks. It is not safe for concurrent use.
 func (r *migrationReader) follow(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
 	r.follower.Sample = func(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
-		if r.history == nil || t.Node == s.Reader { // for this node's migrations, the current scrape is newer than Prometheus
+		if r.history == nil || t.Node == s.SourceNode { // for this node's migrations, the current scrape is newer than Prometheus
 			return migration.Sample{}, false
 		}
 		return r.querySample(ctx, vmid, t)

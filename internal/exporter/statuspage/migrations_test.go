@@ -41,7 +41,7 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 	wantPage := func(lock string, requests int, texts ...string) {
 		t.Helper()
 		api.requests = 0
-		state := cluster.State{Reader: "pve3", Guests: []pve.Guest{{VMID: 100, Name: "<b>", Lock: pve.GuestLock(lock)}}}
+		state := cluster.State{SourceNode: "pve3", Guests: []pve.Guest{{VMID: 100, Name: "<b>", Lock: pve.GuestLock(lock)}}}
 		page := httptest.NewRecorder()
 		h.write(page, view{Migrations: reader.read(t.Context(), state, nil)})
 		for _, text := range texts {
@@ -64,10 +64,10 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 func TestTheStoryNamesAMigrationToALostNode(t *testing.T) {
 	api := &migrationAPI{log: `[{"t":"1970-01-01 00:00:01 starting migration of VM 100 to node 'pve2' (10.0.0.2)"}]`}
 	state := cluster.State{
-		Reader:  "pve1",
-		Quorate: new(true),
-		Nodes:   []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2"}, {Name: "pve3", Online: true}},
-		Guests:  []pve.Guest{{VMID: 100, Kind: pve.KindVM, Name: "web", Node: "pve1", Lock: "migrate"}},
+		SourceNode: "pve1",
+		Quorate:    new(true),
+		Nodes:      []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2"}, {Name: "pve3", Online: true}},
+		Guests:     []pve.Guest{{VMID: 100, Kind: pve.KindVM, Name: "web", Node: "pve1", Lock: "migrate"}},
 	}
 
 	page := storyPage{cfg: Config{API: api}}

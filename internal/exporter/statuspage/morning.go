@@ -59,8 +59,8 @@ func needsPrometheus(s cluster.State, what string) string {
 	if s.Remote {
 		return ""
 	}
-	if s.Pager != nil && s.Pager.Node != "" && s.Pager.Node != s.Reader {
-		return what + " need a working pager on this node. Open the page of " + s.Pager.Node + "."
+	if s.AlertState != nil && s.AlertState.Node != "" && s.AlertState.Node != s.SourceNode {
+		return what + " need a working pager on this node. Open the page of " + s.AlertState.Node + "."
 	}
 	return what + " need a working Prometheus: " + prometheusAdvice
 }

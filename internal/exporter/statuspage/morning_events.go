@@ -9,14 +9,14 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // eventsCard lists the events of the last 24 hours without their effects. The worst are first, and among equal ones the newest. Migrations
 // are counted but not listed, because a cluster can have hundreds of them in a night. err is the error from reading day.
-func eventsCard(f collector.Facts, s cluster.State, day history.Day, err error) card {
+func eventsCard(f collector.MetricSet, s cluster.State, day history.Day, err error) card {
 	c := card{Title: "Events of the last 24 hours", Tab: "history", Severity: cluster.Info}
 
 	groups := history.Groups(day.Events)
@@ -166,7 +166,7 @@ func recentBoots(s cluster.State) (lines []verdict.Line) {
 
 // countedEvents returns the fences and the failed tasks that this exporter has counted. The lines have no times, because the counters do
 // not record when these events happened.
-func countedEvents(f collector.Facts, s cluster.State) (lines []verdict.Line) {
+func countedEvents(f collector.MetricSet, s cluster.State) (lines []verdict.Line) {
 	const since = " since the exporter started"
 	fences := f.By(metricname.PVEHAFenceTotal, "node")
 	for _, node := range s.NodeNames() {
@@ -176,7 +176,7 @@ func countedEvents(f collector.Facts, s cluster.State) (lines []verdict.Line) {
 	}
 
 	if n := f.Sum(metricname.PVETaskFailedTotal); n > 0 {
-		lines = append(lines, verdict.Line{Severity: cluster.Info, Name: cmp.Or(s.Reader, "this node"), Text: human.Count(n, "failed task") + since})
+		lines = append(lines, verdict.Line{Severity: cluster.Info, Name: cmp.Or(s.SourceNode, "this node"), Text: human.Count(n, "failed task") + since})
 	}
 	return lines
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -183,7 +183,7 @@ func newSpace(name string, u verdict.StorageUsage, secondsLeft float64) space {
 
 // hasSpaceAlert reports whether the pager has an alert about a storage or a pool.
 func hasSpaceAlert(s cluster.State, code cluster.Code, u verdict.StorageUsage) bool {
-	return s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, func(a cluster.Alert) bool {
+	return s.AlertState != nil && slices.ContainsFunc(s.AlertState.Alerts, func(a cluster.Alert) bool {
 		return a.Code == code && a.Detail == u.Name && a.Node == u.Node
 	})
 }

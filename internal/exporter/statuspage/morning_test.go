@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -138,7 +138,7 @@ Recent backups: 10 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
 Old backups, and those of other nodes, need a working Prometheus: ` + wantAdvice},
 		"the pager is on another node": {
 			change: func(known *remembered) {
-				*known = remembered{pager: &cluster.Pager{Node: "pve2"}}
+				*known = remembered{pager: &cluster.AlertState{Node: "pve2"}}
 				withAlert(cluster.Alert{Code: cluster.GuestBackupOld, Guest: cluster.Guest{ID: "vm:101"}})(known)
 			},
 			want: `
@@ -377,7 +377,7 @@ func TestTheCardsAreLoadingUntilPrometheusAnswers(t *testing.T) {
 
 func TestANightIsNotQuietIfAPagerWasNotRead(t *testing.T) {
 	day := history.Day{Note: "No pager could be read on pve2, so events can be missing."}
-	got := textOfCard(eventsCard(collector.Facts{}, cluster.State{}, day, nil))
+	got := textOfCard(eventsCard(collector.MetricSet{}, cluster.State{}, day, nil))
 	if want := "[unknown] unknown\nEvents can be missing: the tab History has the reason."; got != want {
 		t.Errorf("the card is %q, want %q", got, want)
 	}

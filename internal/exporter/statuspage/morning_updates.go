@@ -6,14 +6,14 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // updatesCard lists the nodes with a pending reboot, and those with pending updates. Nodes with the same number of
 // updates share a line, and the highest number is first.
-func updatesCard(f collector.Facts, s cluster.State, latest history.Latest) card {
+func updatesCard(f collector.MetricSet, s cluster.State, latest history.Latest) card {
 	c := card{Title: "Pending updates and reboots", Tab: "nodes", Severity: cluster.Info}
 	updates := withOwnValue(latest.Updates, f, s, metricname.UpdatesPending)
 	reboots := withOwnValue(latest.Reboot, f, s, metricname.RebootPending)
@@ -91,11 +91,11 @@ func unknownText(node string, updates, reboots map[string]float64) string {
 }
 
 // withOwnValue returns the values of a metric by node. This node's own value replaces the older one from Prometheus.
-func withOwnValue(fromPrometheus map[string]float64, f collector.Facts, s cluster.State, metric string) map[string]float64 {
+func withOwnValue(fromPrometheus map[string]float64, f collector.MetricSet, s cluster.State, metric string) map[string]float64 {
 	values := map[string]float64{}
 	maps.Copy(values, fromPrometheus)
 	if own, known := f.One(metric); known {
-		values[s.Reader] = own
+		values[s.SourceNode] = own
 	}
 	return values
 }

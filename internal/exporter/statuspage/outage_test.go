@@ -80,7 +80,7 @@ func TestAfterAResetThePageHasTheLastKnownGuestsAndAllTabs(t *testing.T) {
 		{VMID: 105, Kind: pve.KindContainer, Name: "dns", Ran: true},
 		{VMID: 100, Kind: pve.KindVM, Name: "mail", Ran: true},
 	}
-	v := viewOf(told(t, metrics), time.Now(), remembered{pager: &cluster.Pager{Lost: lost}})
+	v := viewOf(told(t, metrics), time.Now(), remembered{pager: &cluster.AlertState{Lost: lost}})
 
 	const want = "2 guests may still be off: ct:105 (dns), vm:100 (mail)"
 	if problems, _ := cluster.Sentences(v.Problems); !slices.Contains(problems, want) {

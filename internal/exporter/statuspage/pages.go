@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/webpage"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
@@ -18,7 +18,7 @@ import (
 type Config struct {
 	Scraper *collector.Exporter
 	History *history.Recent // events and charts
-	Alerts  *client.Finder  // reads the alerts of a pager; with nil, no page shows alerts
+	Alerts  *prom.Finder    // reads the alerts of a pager; with nil, no page shows alerts
 	API     pve.API         // for tasks and migrations; with nil, only this node's migrations are shown
 
 	Operations func(context.Context) ([]progress.Record, error) // reads the running operations; may be nil
@@ -45,8 +45,8 @@ func New(cfg Config) (Pages, error) {
 }
 
 // readState scrapes all collectors, and adds what the pager reports.
-func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) {
-	var pager *cluster.Pager
+func (c Config) readState(ctx context.Context) (cluster.State, collector.MetricSet) {
+	var pager *cluster.AlertState
 	var pagerErr error
 	var wg sync.WaitGroup
 	if c.Alerts != nil {
@@ -59,11 +59,11 @@ func (c Config) readState(ctx context.Context) (cluster.State, collector.Facts) 
 	return state, facts
 }
 
-// addPager adds a result of client.Finder.Read to a state.
-func addPager(state *cluster.State, facts collector.Facts, pager *cluster.Pager, err error) {
+// addPager adds a result of prom.Finder.Read to a state.
+func addPager(state *cluster.State, facts collector.MetricSet, pager *cluster.AlertState, err error) {
 	if pager == nil { // no alert reports the guests that the OOM killer or a failure of this node has ended
 		facts.AddGuestEnds(state)
 	}
-	state.SetPager(pager)
+	state.SetAlertState(pager)
 	state.Unread[cluster.PartPager] = err
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/text/metricname"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -44,7 +44,7 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 		add(`quorate_network_info{node="pve1",network=%q} 1`, network)
 		add(`quorate_network_port_info{node="pve1",network=%q,device="eno%d"} 1`, network, i+1)
 	}
-	known := remembered{pager: &cluster.Pager{}, failover: &pve.Failover{}, probes: map[cluster.Link]cluster.LinkProbes{}}
+	known := remembered{pager: &cluster.AlertState{}, failover: &pve.Failover{}, probes: map[cluster.Link]cluster.LinkProbes{}}
 	for n := 2; n <= c.nodes; n++ {
 		peer := fmt.Sprintf("pve%d", n)
 		add(`quorate_ceph_network_peer_state{node="pve1",network="ceph-public",peer=%q} %d`, peer, bit(!c.isOff(n)))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -104,7 +104,7 @@ pve_disk_size_bytes{id=%[1]q} %[10]d`, id, names[i%len(names)], i/len(names)+1, 
 
 func (c sample) view(t *testing.T, now time.Time) view {
 	t.Helper()
-	known := remembered{pager: &cluster.Pager{}, failover: &pve.Failover{}}
+	known := remembered{pager: &cluster.AlertState{}, failover: &pve.Failover{}}
 	if c.faults {
 		known.pager.Alerts = []cluster.Alert{
 			{Code: cluster.CephOSDDown, Severity: cluster.Warning, Node: "pve2", Daemon: "osd.2", Summary: "osd.2 on pve2 is down", Since: now.Add(-time.Hour), Firing: true, Silenced: true},

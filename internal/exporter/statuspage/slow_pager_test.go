@@ -12,8 +12,8 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // A slowPrometheus needs this time for each answer. It has one problem.
@@ -42,8 +42,8 @@ func TestThePageDoesNotWaitForASlowPager(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			pager := client.Pager{Prometheus: "prometheus", Client: &http.Client{Transport: slowPrometheus(delay)}}
-			h, err := newHome(Config{Scraper: scraper, History: &history.Recent{Pager: pager, MaxWait: maxWait}, Alerts: &client.Finder{Local: pager}})
+			pager := prom.Client{Prometheus: "prometheus", HTTPClient: &http.Client{Transport: slowPrometheus(delay)}}
+			h, err := newHome(Config{Scraper: scraper, History: &history.Recent{Pager: pager, MaxWait: maxWait}, Alerts: &prom.Finder{Local: pager}})
 			if err != nil {
 				t.Fatal(err)
 			}

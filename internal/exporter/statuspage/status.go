@@ -72,10 +72,10 @@ func (p *statusPage) read(ctx context.Context) (s statusSources) {
 	wg.Wait()
 
 	// The answer must name the node of the pager. The state leaves that name empty if the pager runs on this node, so fill it in.
-	if state.Pager != nil && state.Pager.Node == "" && cfg.HasLocalPager {
-		own := *state.Pager // change a copy, because other requests share the original
-		own.Node = state.Reader
-		state.Pager = &own
+	if state.AlertState != nil && state.AlertState.Node == "" && cfg.HasLocalPager {
+		own := *state.AlertState // change a copy, because other requests share the original
+		own.Node = state.SourceNode
+		state.AlertState = &own
 	}
 	if err := checkSetup(state, facts); err != nil {
 		return statusSources{setupErr: err}
@@ -85,7 +85,7 @@ func (p *statusPage) read(ctx context.Context) (s statusSources) {
 		s.tasks = nil
 	}
 	fromLogs := p.readMigrations(ctx, s.tasks, state)
-	state.Migrations = migration.WithSamples(fromLogs, migration.Samples(state.Reader, facts), state)
+	state.Migrations = migration.WithSamples(fromLogs, migration.Samples(state.SourceNode, facts), state)
 
 	s.state = state
 	s.gaps = statusGaps(state, facts, cfg.Started)
@@ -136,7 +136,7 @@ func (p *statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clu
 
 // checkSetup returns an error if this exporter lacks a collector or a pager. Its verdict would then miss faults that `quorate status
 // --direct` finds by asking each node.
-func checkSetup(s cluster.State, f collector.Facts) error {
+func checkSetup(s cluster.State, f collector.MetricSet) error {
 	if s.Remote { // `quorate connect` shows its verdict. `quorate status` takes only that of its own node
 		return nil
 	}
@@ -150,7 +150,7 @@ func checkSetup(s cluster.State, f collector.Facts) error {
 		}
 	}
 
-	if s.Pager == nil && s.Unread[cluster.PartPager] == nil {
+	if s.AlertState == nil && s.Unread[cluster.PartPager] == nil {
 		return errors.New("without a pager, the exporter does not see the guests and disks of other nodes fail; use `quorate status --direct`")
 	}
 	return nil
@@ -162,7 +162,7 @@ func newStatus(s cluster.State, accept []string) nodestatus.Answer {
 	answer := nodestatus.Answer{
 		Format:   nodestatus.Format,
 		At:       s.At,
-		Node:     s.Reader,
+		Node:     s.SourceNode,
 		Cluster:  s.Name,
 		Risks:    found.Risks,
 		Sections: verdict.Sections(s),
@@ -182,7 +182,7 @@ func newStatus(s cluster.State, accept []string) nodestatus.Answer {
 }
 
 // statusGaps returns the reasons why the verdict may currently miss a problem. started is the start time of the exporter.
-func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []string) {
+func statusGaps(s cluster.State, f collector.MetricSet, started time.Time) (gaps []string) {
 	if s.At.Sub(started) < startupPeriod {
 		gaps = append(gaps, "the exporter has just started")
 	}
@@ -195,15 +195,15 @@ func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []s
 		}
 	}
 	// The verdict itself reports a pager that cannot be read. A remote exporter reads all nodes without Prometheus.
-	if s.Pager == nil || s.Remote {
+	if s.AlertState == nil || s.Remote {
 		return gaps
 	}
 
-	if s.Pager.Sight.Starting {
+	if s.AlertState.Sight.Starting {
 		gaps = append(gaps, "the pager has just started")
 	}
 	for _, n := range s.Nodes {
-		if n.Online && n.Name != s.Reader && !slices.Contains(s.Pager.Sight.Answering, n.Name) {
+		if n.Online && n.Name != s.SourceNode && !slices.Contains(s.AlertState.Sight.Answering, n.Name) {
 			gaps = append(gaps, "the disks, local pools, ports and halted VMs of "+n.Name+": its exporter does not answer Prometheus")
 		}
 	}

@@ -11,7 +11,7 @@ func TestARemoteExporterHasAVerdictWithoutExportersOnTheNodes(t *testing.T) {
 	facts := told(t, healthy)
 	s := facts.ClusterState(time.Now())
 	s.Remote = true
-	s.Pager = &cluster.Pager{}
+	s.AlertState = &cluster.AlertState{}
 
 	if err := checkSetup(s, facts); err != nil {
 		t.Error(err)

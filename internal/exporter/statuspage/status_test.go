@@ -46,7 +46,7 @@ func TestTheStatusNamesWhatCanHideAProblem(t *testing.T) {
 	} {
 		facts := told(t, tt.metrics)
 		s := facts.ClusterState(time.Now())
-		s.SetPager(&cluster.Pager{Sight: tt.sight})
+		s.SetAlertState(&cluster.AlertState{Sight: tt.sight})
 		if got := statusGaps(s, facts, s.At.Add(-tt.uptime)); !slices.Equal(got, tt.want) {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
@@ -77,7 +77,7 @@ func TestTheStatusAcceptsHealthChecks(t *testing.T) {
 }
 
 func TestTheStatusMarksGuestsThatAreOffOnOtherNodes(t *testing.T) {
-	s := cluster.State{At: time.Now(), Reader: "pve1", Quorate: new(true), HA: &pve.HA{}}
+	s := cluster.State{At: time.Now(), SourceNode: "pve1", Quorate: new(true), HA: &pve.HA{}}
 	s.Nodes = []cluster.Node{{Name: "pve1", Online: true, Uptime: 7200}, {Name: "pve3", Online: true, Uptime: 7200}}
 	s.SetGuests([]pve.Guest{
 		{Kind: pve.KindVM, VMID: 100, Node: "pve1", Status: pve.StatusStopped},

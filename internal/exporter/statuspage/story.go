@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // storyPage serves the current problems as lines of text, which a pager's relay adds to the notification about an alert.
@@ -24,7 +24,7 @@ func (p *storyPage) Prepare(query url.Values) (string, func(context.Context) htt
 
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			_ = client.WriteStory(w, verdict.StoryOf(state, client.AlertOfStory(query))) // w is a buffer, so the write cannot fail
+			_ = prom.WriteStory(w, verdict.StoryOf(state, prom.AlertOfStory(query))) // w is a buffer, so the write cannot fail
 		})
 	}, nil
 }
@@ -40,7 +40,7 @@ func (p *storyPage) read(ctx context.Context) cluster.State {
 const storyMigrationsTimeout = 500 * time.Millisecond
 
 // withMigrations adds the running migrations to state.
-func (p *storyPage) withMigrations(ctx context.Context, state cluster.State, facts collector.Facts) cluster.State {
+func (p *storyPage) withMigrations(ctx context.Context, state cluster.State, facts collector.MetricSet) cluster.State {
 	ctx, cancel := context.WithTimeout(ctx, storyMigrationsTimeout)
 	defer cancel()
 

@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/exporter/store"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/remote"
 	"github.com/quorate/quorate/internal/source"
@@ -188,7 +188,7 @@ func (s *site) startExporter() {
 	scraper, err := collector.NewExporter(specs, sources.Sources, options)
 	s.must(err)
 
-	noPrometheus := client.Local(&http.Transport{DialContext: refuse})
+	noPrometheus := prom.Local(&http.Transport{DialContext: refuse})
 	pages, err := server.New(server.Config{
 		Scraper: scraper, API: cluster, History: &history.Recent{Pager: noPrometheus},
 		DefaultTimeout: 10 * time.Second, MaxRequests: 1, Log: log,

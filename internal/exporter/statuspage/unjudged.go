@@ -18,7 +18,7 @@ type unjudgedGuests struct {
 
 // newUnjudgedGuests returns nil if there are no such guests, or if the page has alerts, which report their faults.
 func newUnjudgedGuests(s cluster.State, problems []cluster.Problem) *unjudgedGuests {
-	if s.HasPager() || !s.HasQuorum() {
+	if s.HasAlertState() || !s.HasQuorum() {
 		return nil
 	}
 
@@ -33,7 +33,7 @@ func newUnjudgedGuests(s cluster.State, problems []cluster.Problem) *unjudgedGue
 			continue
 		}
 
-		isPausedElsewhere := g.Node != s.Reader && g.Activity() == pve.Paused && !s.IsOffline(g.Node) && !cluster.HasNoAlertTag(g)
+		isPausedElsewhere := g.Node != s.SourceNode && g.Activity() == pve.Paused && !s.IsOffline(g.Node) && !cluster.HasNoAlertTag(g)
 		isUnjudged := s.IsOffElsewhere(g) || isPausedElsewhere
 		if isUnjudged && !named[g.SID()] {
 			u.names = append(u.names, g.String())

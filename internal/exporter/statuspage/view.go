@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -98,11 +98,11 @@ func (v view) HasCardsLast() bool { return v.Remote || v.Worst() == cluster.Crit
 
 // newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage. day is
 // what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
-func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) view {
+func newView(s cluster.State, f collector.MetricSet, day history.Day, dayErr error) view {
 	latest := day.Latest
 	s.RootUse = withOwnValue(latest.RootUse, f, s, metricname.RootUsedRatio)
 	found := verdict.Of(s)
-	v := view{Node: s.Reader, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems, disks: s.Disks}
+	v := view{Node: s.SourceNode, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems, disks: s.Disks}
 	losses := forecast.Losses(s)
 	for _, p := range found.Risks {
 		// No exporter can read the files of another node, and no user can change that. The tile "Node loss" still says "unknown".
@@ -112,7 +112,7 @@ func newView(s cluster.State, f collector.Facts, day history.Day, dayErr error) 
 		}
 	}
 	if s.Guests != nil { // the API answered, so the web interface on the same port works too
-		v.Interface = s.Reader
+		v.Interface = s.SourceNode
 	}
 
 	guests := verdict.GuestConditions(s, v.Problems)
@@ -244,7 +244,7 @@ func (v view) Details() (all []verdict.Tile) {
 
 // unreadTile lists the sources and collectors that currently fail. If such a failure affects the cluster's health, the verdict reports it
 // too.
-func unreadTile(f collector.Facts) verdict.Tile {
+func unreadTile(f collector.MetricSet) verdict.Tile {
 	t := verdict.Tile{Section: verdict.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
 	for _, kind := range []struct{ metric, label, name string }{
 		{metricname.SourceUp, "source", "sources that cannot be read"},

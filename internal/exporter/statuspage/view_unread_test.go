@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 func TestTheHeadlineNamesNodesWhoseDisksAreNotReadYet(t *testing.T) {

@@ -131,7 +131,7 @@ func TestStoredOwnersKeepTheLabelsOfAnAlert(t *testing.T) {
 	families, err := site.exporter.Scrape(t.Context(), collector.Filter{}).Gather()
 	site.must(err)
 	var labels []string
-	for s := range collector.NewFacts(families).Each("quorate_alert_value") {
+	for s := range collector.NewMetricSet(families).Each("quorate_alert_value") {
 		if s.Label("alert") == "GuestDown" {
 			labels = append(labels, s.Label("name"), s.Label("tags"))
 		}

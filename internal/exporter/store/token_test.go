@@ -97,7 +97,7 @@ func (s *tokenSite) scrape() (seconds float64, isPaused bool) {
 
 	families, err := s.exporter.Scrape(s.t.Context(), collector.Filter{}).Gather()
 	s.must(err)
-	seconds, isPaused = collector.NewFacts(families).By("quorate_migration_paused_seconds", "vmid")["100"]
+	seconds, isPaused = collector.NewMetricSet(families).By("quorate_migration_paused_seconds", "vmid")["100"]
 	return seconds, isPaused
 }
 

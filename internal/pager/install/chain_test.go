@@ -23,9 +23,9 @@ import (
 
 	"github.com/quorate/quorate/internal/command/silence"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pager/selftest"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -108,7 +108,7 @@ func startNode(t *testing.T, c Config, self Node, out *http.Client, changes ...s
 		}
 	})
 	n := &testNode{Node: self, start: start, chain: selftest.Chain{
-		Pager:  client.Pager{Prometheus: "http://" + pager.Local(prometheus), Alertmanager: "http://" + pager.Local(alertmanager), Relay: "http://" + pager.Local(relayPort), Client: http.DefaultClient},
+		Client: prom.Client{Prometheus: "http://" + pager.Local(prometheus), Alertmanager: "http://" + pager.Local(alertmanager), Relay: "http://" + pager.Local(relayPort), HTTPClient: http.DefaultClient},
 		Report: func(line string) { t.Logf("%s: %s", self.Name, line) },
 	}}
 	n.chain.Password = func(context.Context) (string, error) { return c.Login.Password, nil }
@@ -229,7 +229,7 @@ func TestPagersReachPeople(t *testing.T) {
 	}
 
 	// A silence on one pager reaches the others, and the test names it.
-	request := client.NewSilence{Selector: client.Selector{Alert: "NodeDown"}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "root@pve1"}
+	request := prom.NewSilence{Selector: prom.Selector{Alert: "NodeDown"}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "root@pve1"}
 	if _, err := nodes[0].chain.AddSilence(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
@@ -242,7 +242,7 @@ func TestPagersReachPeople(t *testing.T) {
 	})
 
 	// Each name passes if the rules cannot be read in time, and a busy machine needs long to list them.
-	patient := nodes[0].chain.Pager
+	patient := nodes[0].chain.Client
 	patient.Timeout = 2 * time.Minute
 	for alert, want := range map[string]string{"NodeDown": "<nil>", "nodedown": "write NodeDown", "NodeGone": `unknown alert "NodeGone"`} {
 		if _, err := (silence.Selection{Alert: alert}).Resolve(t.Context(), patient); !strings.Contains(fmt.Sprint(err), want) {
@@ -255,7 +255,7 @@ func TestPagersReachPeople(t *testing.T) {
 	people.mu.Unlock()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	var broken *client.BrokenError
+	var broken *prom.BrokenError
 	if err := nodes[1].chain.Test(ctx); !errors.As(err, &broken) || broken.Link != "address 1, generic+http" || !strings.Contains(broken.Why, "503") {
 		t.Errorf("with a receiver that fails: %v", err)
 	}

@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/packaging"
 )
@@ -59,7 +59,7 @@ type Config struct {
 	Pagers   []Node // the nodes that have a pager
 	Exporter int    // port of the exporters
 	Program  string // path of quorate on the nodes
-	Notify   []relay.Address
+	Notify   []notify.Address
 	Password string // for the login to the exporters; "" if no exporter requires one
 	CA       string // the CA certificate of the exporters, as PEM; "" if their certificates cannot be verified
 
@@ -143,7 +143,7 @@ func (c Config) filesWith(rules map[string][]byte, self Node, limits Limits) ([]
 	}
 
 	out := []File{
-		{pager.NotifyFile, "0600", relay.NotifyText(c.Notify), pager.RelayUnit},
+		{pager.NotifyFile, "0600", notify.Text(c.Notify), pager.RelayUnit},
 		{pager.Dir + "/alertmanager.yml", "0644", alertmanager, pager.AlertmanagerUnit},
 		{pager.Dir + "/prometheus.yml", "0644", prometheus, pager.PrometheusUnit},
 		{TargetsFile, "0644", c.targets(self), ""}, // no restart: Prometheus watches this file

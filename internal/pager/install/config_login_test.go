@@ -42,7 +42,7 @@ func TestOnlyALoginAddsSilencesAlertsAndMessages(t *testing.T) {
 		return len(up) == 1
 	})
 
-	own := node.chain.Pager
+	own := node.chain.Client
 	for _, address := range []string{own.Alertmanager + "/api/v2/silences", own.Alertmanager + "/api/v2/alerts", own.Relay + "/0", own.Relay + "/test"} {
 		for _, login := range []string{"", secure.PagerUser + ":wrong@"} {
 			answer, err := http.Post(strings.Replace(address, "://", "://"+login, 1), "application/json", strings.NewReader("{}"))

@@ -16,14 +16,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // A peer is an Alertmanager with the files and flags of the installation.
 type peer struct {
-	client.Pager
+	prom.Client
 	stop func()
 }
 
@@ -37,7 +37,7 @@ func startPeer(t *testing.T, c Config, self Node, root string, changes ...string
 	)...)
 	cmd := run(t, writeFiles(t, c, self, root, change)[pager.AlertmanagerUnit]...)
 
-	p := peer{Pager: client.Pager{Alertmanager: "http://" + web, Client: http.DefaultClient}}
+	p := peer{Client: prom.Client{Alertmanager: "http://" + web, HTTPClient: http.DefaultClient}}
 	p.stop = func() {
 		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
@@ -58,7 +58,7 @@ func (p peer) members(t *testing.T) int {
 
 func (p peer) silence(t *testing.T, alert string) {
 	t.Helper()
-	request := client.NewSilence{Selector: client.Selector{Alert: alert}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "root"}
+	request := prom.NewSilence{Selector: prom.Selector{Alert: alert}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "root"}
 	if _, err := p.AddSilence(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func (p peer) silences(t *testing.T, alert string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.ContainsFunc(all, func(s client.Silence) bool { return strings.Contains(s.Subject, alert) })
+	return slices.ContainsFunc(all, func(s prom.Silence) bool { return strings.Contains(s.Subject, alert) })
 }
 
 // failedJoins returns how often the Alertmanager has tried in vain to reach a peer.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 //go:embed rules.yaml
@@ -20,7 +20,7 @@ func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.Alerts.Apply(rulegen.DefaultNames(), map[string][]byte{"pager.yaml": pagerRules, "pager-facts.yaml": facts})
+	return c.Alerts.Apply(metricname.DefaultNames(), map[string][]byte{"pager.yaml": pagerRules, "pager-facts.yaml": facts})
 }
 
 // factRules returns recording rules with constants that the alerts about the pager need: its memory limit, and the nodes that have a pager.

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-func config(t *testing.T, notify string) Config {
+func config(t *testing.T, addresses string) Config {
 	t.Helper()
-	to, err := relay.ParseNotify(notify)
+	to, err := notify.ParseNotify(addresses)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,13 +32,13 @@ func config(t *testing.T, notify string) Config {
 func TestDebiansToolsAcceptTheFiles(t *testing.T) {
 	testkit.Program(t, "promtool", "prometheus")
 	testkit.Program(t, "amtool", "prometheus-alertmanager")
-	for name, notify := range map[string]string{
+	for name, addresses := range map[string]string{
 		"nobody":  "",
 		"one":     "ntfy://ntfy.sh/home",
 		"several": "page ntfy://ntfy.sh/home?priority=urgent\nday me@example.com\nheartbeat https://hc.example/1234567",
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, root := config(t, notify), t.TempDir()
+			c, root := config(t, addresses), t.TempDir()
 			if name == "several" {
 				c.Nodes[1].TLS, c.Nodes[1].Port, c.Password = true, 9100, "1234567-exporters"
 				c.Guests = 5000

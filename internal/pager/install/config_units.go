@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/relay"
 )
@@ -152,7 +153,7 @@ func (c Config) relayService() []byte {
 	settings := append(slices.Concat(c.exportersCredential(), c.Login.credential()),
 		"LoadCredential=notify:"+pager.NotifyFile,
 		"# The sender of mail is in this file. The second line is for nodes without it.",
-		"LoadCredential=datacenter:"+relay.DatacenterConfig,
+		"LoadCredential=datacenter:"+notify.DatacenterConfig,
 		"SetCredential=datacenter:none",
 		"Environment=GOMEMLIMIT=80MiB "+twoCores,
 		"RuntimeDirectory=quorate-relay",

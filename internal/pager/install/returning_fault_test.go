@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // Alertmanager does not log the end of a silenced alert, so it takes the next start for a repetition.
@@ -45,7 +45,7 @@ func TestAFaultThatReturnsAfterASilenceIsSent(t *testing.T) {
 			postAlert("The first fault", start, start.Add(time.Hour))
 			poll.Until(t, "the first fault", func() bool { return people.with("The first fault") > 0 })
 
-			request := client.NewSilence{Selector: client.Selector{Alert: "Fault"}, Begins: start, Ends: start.Add(time.Hour), By: "root@pve1"}
+			request := prom.NewSilence{Selector: prom.Selector{Alert: "Fault"}, Begins: start, Ends: start.Add(time.Hour), By: "root@pve1"}
 			silence, err := n.chain.AddSilence(t.Context(), request)
 			if err != nil {
 				t.Fatal(err)

@@ -25,8 +25,8 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -60,7 +60,7 @@ type powerCut struct {
 
 type cutPager struct {
 	root         string
-	chain        client.Pager
+	chain        prom.Client
 	start        map[string][]string
 	alertmanager *exec.Cmd
 }
@@ -160,7 +160,7 @@ func (p *powerCut) install(node int) {
 		pager.Local(pager.PrometheusPort), prometheus, pager.Local(pager.AlertmanagerPort), alertmanager, pager.Local(pager.RelayPort), relayAddress)
 	p.pagers = append(p.pagers, cutPager{
 		root:  root,
-		chain: client.Pager{Prometheus: "http://" + prometheus, Alertmanager: "http://" + alertmanager, Relay: "http://" + relayAddress, Client: http.DefaultClient},
+		chain: prom.Client{Prometheus: "http://" + prometheus, Alertmanager: "http://" + alertmanager, Relay: "http://" + relayAddress, HTTPClient: http.DefaultClient},
 		start: writeFiles(p.t, p.config, p.config.Pagers[node], root, change),
 	})
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/notify"
 )
 
 // toServer sends requests for any host to one server.
@@ -31,7 +33,7 @@ func relayTo(t *testing.T, address string, h http.HandlerFunc) *httptest.Server 
 	if err != nil {
 		t.Fatal(err)
 	}
-	to, err := ParseNotify(strings.Replace(address, "SERVER", u.Host, 1))
+	to, err := notify.ParseNotify(strings.Replace(address, "SERVER", u.Host, 1))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,37 +92,6 @@ func TestTelegramWithoutAConnection(t *testing.T) {
 	s := relayTo(t, "telegram://"+telegramToken+"@telegram?chats=1234", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	if code, text := post(t, s.URL+"/0", lost); code != http.StatusUnprocessableEntity || strings.Contains(text, "AAHdqTcv") {
 		t.Errorf("%d %s", code, text)
-	}
-}
-
-func TestTelegramGroupBecomesASupergroup(t *testing.T) {
-	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		var m telegramMessage
-		if err := json.NewDecoder(req.Body).Decode(&m); err != nil || m.Chat != "-1001234567890" {
-			w.WriteHeader(http.StatusBadRequest)
-			fmt.Fprint(w, `{"ok":false,"error_code":400,"description":"Bad Request: group chat was upgraded to a supergroup chat","parameters":{"migrate_to_chat_id":-1001234567890}}`)
-			return
-		}
-		fmt.Fprint(w, `{"ok":true}`)
-	}))
-	defer service.Close()
-	u, err := url.Parse(service.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := New(Config{Client: &http.Client{Transport: toServer{u}}})
-	if err := r.send(t.Context(), Address{URL: "telegram://" + telegramToken + "@telegram?chats=-1234"}, notification{}); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestServiceWithACertificateOfAnOwnCA(t *testing.T) {
-	service := httptest.NewTLSServer(http.NotFoundHandler())
-	defer service.Close()
-	r := New(Config{Client: http.DefaultClient})
-	err := r.send(t.Context(), Address{URL: "ntfy://" + service.Listener.Addr().String() + "/home"}, notification{})
-	if err == nil || !strings.Contains(err.Error(), "update-ca-certificates") {
-		t.Error(err)
 	}
 }
 
@@ -224,3 +195,27 @@ func TestMatrixLogsInOnce(t *testing.T) {
 		t.Errorf("%d logins for %d messages", logins, messages)
 	}
 }
+
+func TestTelegramGroupBecomesASupergroup(t *testing.T) {
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		var m telegramMessage
+		if err := json.NewDecoder(req.Body).Decode(&m); err != nil || m.Chat != "-1001234567890" {
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"ok":false,"error_code":400,"description":"Bad Request: group chat was upgraded to a supergroup chat","parameters":{"migrate_to_chat_id":-1001234567890}}`)
+			return
+		}
+		fmt.Fprint(w, `{"ok":true}`)
+	}))
+	defer service.Close()
+	u, err := url.Parse(service.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &notify.Sender{Client: &http.Client{Transport: toServer{u}}}
+	if err := r.Send(t.Context(), notify.Address{URL: "telegram://" + telegramToken + "@telegram?chats=-1234"}, notify.Notification{}); err != nil {
+		t.Error(err)
+	}
+}
+
+const workflowPath = "/powerautomate/automations/direct/workflows/0123456789abcdef/triggers/manual/paths/invoke" +
+	"?api-version=1&sp=%2Ftriggers%2Fmanual%2Frun&sv=1.0&sig=secret99-_x"

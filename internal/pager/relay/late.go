@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -58,7 +59,7 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 
 // lateMessage returns the next late message that is due, and the entries that it reports. If none is due, it returns no entries. If another
 // pager has reported an entry, it marks that entry as done. A loss of quorum gets a message of its own; all other alerts share one.
-func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, notification) {
+func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, notify.Notification) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 
@@ -93,7 +94,7 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 
 	// The shared message also waits for this pager's turn, so that an older pager can send it first.
 	if others == nil || e.now.Sub(others[0].goneAt) < lateAlertDelay+r.peerDelay(ctx) {
-		return nil, notification{}
+		return nil, notify.Notification{}
 	}
 	return others, e.lateNotification(ctx, others)
 }
@@ -192,7 +193,7 @@ func (e *evidence) isPending(ctx context.Context, a Alert) (bool, error) {
 
 // lateQuorumNotification returns the late message about a loss of quorum. The text names two possible causes, because a node cannot
 // distinguish an outage of the cluster from the loss of its own network.
-func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry, quorumIsBack bool) notification {
+func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry, quorumIsBack bool) notify.Notification {
 	node := e.relay.nodeName()
 	title := "CRITICAL Quorum was lost on " + node
 	state := "The pager does not know whether quorum is back: run `quorate status`."
@@ -213,11 +214,11 @@ func (e *evidence) lateQuorumNotification(ctx context.Context, entry outboxEntry
 		state,
 	}
 	lines = append(lines, e.annotationLines(ctx, entry.Alert)...)
-	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
+	return notify.Notification{Title: title, Body: strings.Join(lines, "\n"), HighPriority: true}
 }
 
 // lateNotification returns the late message about critical alerts other than a loss of quorum. It describes the first, and lists the rest.
-func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) notification {
+func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) notify.Notification {
 	first := entries[0]
 	title := "CRITICAL Earlier alert: " + first.Alert.summary()
 	lines := []string{
@@ -236,7 +237,7 @@ func (e *evidence) lateNotification(ctx context.Context, entries []outboxEntry) 
 		b.list("Other earlier alerts:", all, Alert.summary)
 		lines = append(lines, strings.TrimSuffix(b.String(), "\n"))
 	}
-	return notification{title: title, body: strings.Join(lines, "\n"), highPriority: true}
+	return notify.Notification{Title: title, Body: strings.Join(lines, "\n"), HighPriority: true}
 }
 
 // annotationLines returns the description and the links of an alert, as lines of a late message.

@@ -8,9 +8,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"unicode/utf16"
 	"unicode/utf8"
-
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
 )
 
 const (
@@ -95,23 +94,12 @@ func TestMarkupInAnAlertStaysText(t *testing.T) {
 	}
 }
 
-func TestHTMLMailShowsTagsAsText(t *testing.T) {
-	var b strings.Builder
-	c := &smtp.Config{UseHTML: true, FromAddress: "root", ToAddresses: []string{"me@example.com"}}
-	if _, err := mailMessage(c, notification{title: "a", body: "<img> &\nb"}).WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(b.String(), "&lt;img&gt; &amp;<br>\r\nb") {
-		t.Error(b.String())
-	}
-}
-
 func TestMessagesFitEachService(t *testing.T) {
 	for _, letter := range []string{"a", "😀", "*", "&"} {
 		long := strings.Repeat(letter, 9000)
 		within := func(what, text string, size, limit int, end string) {
 			t.Helper()
-			if size > limit || len(text) < min(limit, maxMessage)/5 || !utf8.ValidString(text) || !strings.Contains(text, end) {
+			if size > limit || len(text) < min(limit, 1400)/5 || !utf8.ValidString(text) || !strings.Contains(text, end) {
 				t.Errorf("%s with %s: size %d, limit %d, ends with %q", what, letter, size, limit, text[max(len(text)-40, 0):])
 			}
 		}
@@ -140,27 +128,4 @@ func TestMessagesFitEachService(t *testing.T) {
 	}
 }
 
-func TestServicesOfTheLibraryGetTextThatTheyAccept(t *testing.T) {
-	n := notification{title: strings.Repeat("t", 61), body: "@channel *a* <users/all> me@allianz.example"}
-	for kind, want := range map[string]notification{
-		"mattermost": {body: n.title + "\n@\u2060channel \\*a\\* \\<\u2060users/all\\> me@allianz.example"},
-		"googlechat": {body: n.title + "\n@\u2060channel *a* <\u2060users/all> me@allianz.example"},
-		"zulip":      {body: n.title + "\n@\u2060channel *a* <\u2060users/all> me@allianz.example"},
-		"signal":     {body: n.title + "\n" + n.body},
-		"bark":       n,
-	} {
-		if got := n.forLibrary(kind); got != want {
-			t.Errorf("%s: got %+v, want %+v", kind, got, want)
-		}
-	}
-}
-
-func TestAShortenedMessageKeepsItsWholeAdvice(t *testing.T) {
-	advice := "\nFirst step: " + strings.Repeat("Look. ", 25) + "Do not reset it.\nRunbook: http://192.0.2.11:9921/runbooks/NodeDown"
-	for problems := range 17 {
-		text := "Since 03:15.\n\nWhat is wrong:\n" + strings.Repeat(strings.Repeat("x", 150)+"\n", problems) + advice
-		if got := fit(text, 1024, utf16Length); utf16Length(got) > 1024 || !strings.HasSuffix(got, advice) {
-			t.Fatalf("with %d problems:\n%s", problems, got)
-		}
-	}
-}
+func utf16Length(text string) int { return len(utf16.Encode([]rune(text))) }

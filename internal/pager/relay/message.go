@@ -216,7 +216,11 @@ func (b *bodyBuilder) story(heading string, story verdict.Story) {
 	}
 
 	b.line("%s", heading)
-	for _, text := range pick(b.whole && story.Whole != nil, story.Whole, story.Lines) {
+	lines := story.Lines
+	if b.whole && story.Whole != nil {
+		lines = story.Whole
+	}
+	for _, text := range lines {
 		b.line("%s", plaintext.Line(text))
 	}
 	b.line("")

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 )
 
@@ -81,7 +82,7 @@ func (c *outboxSender) sendQuorumLoss(ctx context.Context, a Alert) {
 	// Retry slowly after many attempts, after a refusal, or if this node seems to have no network. In the last case the alert can be a
 	// false alarm, because the other nodes can still have quorum. The alert lasts for some seconds after the network returns, so fast
 	// retries would always deliver it.
-	if c.attempts >= maxFastAttempts || isRefusal(err) || ctx.Err() != nil || isCutOff(err) {
+	if c.attempts >= maxFastAttempts || notify.IsRefusal(err) || ctx.Err() != nil || isCutOff(err) {
 		c.nextAttempt = r.Now().Add(slowRetryInterval)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 )
 
@@ -50,7 +51,7 @@ func newResetLab(t *testing.T) *resetLab {
 func (l *resetLab) reset() {
 	l.alerts = nil
 	l.relay = New(Config{
-		Notify:       ParseInstalled("page generic://phone/?template=json\ngeneric://chat/?template=json\nday generic://desk/?template=json"),
+		Notify:       notify.ParseInstalled("page generic://phone/?template=json\ngeneric://chat/?template=json\nday generic://desk/?template=json"),
 		Now:          func() time.Time { return l.now },
 		Log:          slog.New(slog.DiscardHandler),
 		Client:       &http.Client{Transport: l},

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/incident/pagerduty"
+
+	"github.com/quorate/quorate/internal/notify"
 )
 
 // A pagerDutyLab is a relay with a mock of PagerDuty, which only the relay's own client reaches.
@@ -27,7 +29,7 @@ type pagerDutyLab struct {
 func newPagerDutyLab(t *testing.T, options string) *pagerDutyLab {
 	l := &pagerDutyLab{t: t, quota: 120}
 	l.relay = New(Config{
-		Notify: ParseInstalled("pagerduty://127.0.0.1:1/" + strings.Repeat("a", 32) + options),
+		Notify: notify.ParseInstalled("pagerduty://127.0.0.1:1/" + strings.Repeat("a", 32) + options),
 		Client: &http.Client{Transport: handlerTransport(l.enqueue)},
 		Now:    endNow,
 		Log:    slog.New(slog.DiscardHandler),

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 )
 
@@ -25,7 +26,7 @@ func sendWithAnswer(t *testing.T, address string, status int, answer string) err
 		w.WriteHeader(status)
 		fmt.Fprint(w, answer)
 	})
-	return New(Config{Client: &http.Client{Transport: service}}).send(t.Context(), Address{URL: address}, notification{title: "a"})
+	return (&notify.Sender{Client: &http.Client{Transport: service}}).Send(t.Context(), notify.Address{URL: address}, notify.Notification{Title: "a"})
 }
 
 func TestOnlyTheServicesOwnErrorIsARefusal(t *testing.T) {
@@ -42,11 +43,11 @@ func TestOnlyTheServicesOwnErrorIsARefusal(t *testing.T) {
 		{"https://flow.example" + workflowPath, `{"error":{"code":"AuthorizationFailed","message":"wrong signature"}}`},
 		{"generic://hook.example/", "wrong token"},
 	} {
-		if err := sendWithAnswer(t, c.address, http.StatusUnauthorized, c.ownError); !isRefusal(err) {
+		if err := sendWithAnswer(t, c.address, http.StatusUnauthorized, c.ownError); !notify.IsRefusal(err) {
 			t.Errorf("%s, its own error: %v", c.address, err)
 		}
 		for _, answer := range ofProxies {
-			if err := sendWithAnswer(t, c.address, http.StatusNotFound, answer); err == nil || isRefusal(err) {
+			if err := sendWithAnswer(t, c.address, http.StatusNotFound, answer); err == nil || notify.IsRefusal(err) {
 				t.Errorf("%s, %q: %v", c.address, answer, err)
 			}
 		}
@@ -69,7 +70,7 @@ func TestALossOfQuorumIsRetriedWithinAMinute(t *testing.T) {
 
 func TestALateMessageIsRetriedWithinAMinuteOfARefusal(t *testing.T) {
 	l := newLabWithUnsentLoss(t)
-	l.fails["phone"] = &refusedError{"wrong token"}
+	l.fails["phone"] = notify.Refusal("wrong token")
 	l.pass(time.Minute)
 	l.want("while one service refuses", "chat: "+quorumLate)
 
@@ -80,7 +81,7 @@ func TestALateMessageIsRetriedWithinAMinuteOfARefusal(t *testing.T) {
 
 func TestARefusalDelaysOnlyWarnings(t *testing.T) {
 	l := newResetLab(t)
-	l.fails["phone"] = &refusedError{"wrong token"}
+	l.fails["phone"] = notify.Refusal("wrong token")
 	warning := l.fire("DiskFailing", "active")
 	warning.Labels["severity"] = "warning"
 	l.webhook(warning, "firing")
@@ -93,7 +94,7 @@ func TestARefusalDelaysOnlyWarnings(t *testing.T) {
 }
 
 func TestMatrixWithoutARoomIsARefusal(t *testing.T) {
-	if err := sendWithAnswer(t, "matrix://:token@matrix.example/", http.StatusOK, `{"joined_rooms":[]}`); !isRefusal(err) {
+	if err := sendWithAnswer(t, "matrix://:token@matrix.example/", http.StatusOK, `{"joined_rooms":[]}`); !notify.IsRefusal(err) {
 		t.Errorf("nothing was sent, but the result is %v", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/notify"
 )
 
 const lost = `{"status":"firing","alerts":[
@@ -22,9 +23,9 @@ const lost = `{"status":"firing","alerts":[
   "annotations":{"summary":"Quorum lost","description":"No node sees a quorum.","first_step":"Start the nodes.","runbook_url":"https://example.com/q"},
   "startsAt":"2026-01-02T03:12:00Z","endsAt":"0001-01-01T00:00:00Z"}]}`
 
-func relay(t *testing.T, notify string) (*httptest.Server, *strings.Builder) {
+func relay(t *testing.T, addresses string) (*httptest.Server, *strings.Builder) {
 	t.Helper()
-	to, err := ParseNotify(notify)
+	to, err := notify.ParseNotify(addresses)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -21,7 +22,7 @@ func TestRelayLimitsRepetitions(t *testing.T) {
 	defer hook.Close()
 	now := time.Date(2026, 1, 2, 3, 16, 0, 0, time.UTC)
 	r := New(Config{
-		Notify: ParseInstalled("generic+" + hook.URL + "/"),
+		Notify: notify.ParseInstalled("generic+" + hook.URL + "/"),
 		Now:    func() time.Time { return now },
 		Log:    slog.New(slog.DiscardHandler),
 		Client: http.DefaultClient,

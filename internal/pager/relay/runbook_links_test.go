@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/notify"
 )
 
 func TestTheLinkOfAMessageLeadsToANodeThatRuns(t *testing.T) {
@@ -42,7 +43,7 @@ func TestTheLinkOfAMessageLeadsToANodeThatRuns(t *testing.T) {
 			})
 			server := httptest.NewServer(mux)
 			defer server.Close()
-			to, err := ParseNotify("generic+" + server.URL + "/hook?template=json")
+			to, err := notify.ParseNotify("generic+" + server.URL + "/hook?template=json")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -82,12 +83,5 @@ func TestAnEndAfterAResetHasALinkAndADuration(t *testing.T) {
 	const want = "It was seen at 03:15, and ended within 5 min.\nHistory: https://192.0.2.1:9921/#history"
 	if body != want {
 		t.Errorf("got:\n%s\nwant:\n%s", body, want)
-	}
-}
-
-func TestALinkToAnIPv6AddressIsNotEscaped(t *testing.T) {
-	const text = "Runbook: http://[2001:db8::2]:9921/docs/pager#if-no-message-arrives"
-	if got := escapeMarkdown(text); got != text {
-		t.Error(got)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 )
 
@@ -150,7 +151,7 @@ func TestTheEndOfAnOutageHasItsStartFromBeforeTheReset(t *testing.T) {
 func TestANewAddressDoesNotInheritTheOpenAlerts(t *testing.T) {
 	l, _ := newLabWithOpenAlert(t, "CephOSDFull")
 	config := l.relay.Config
-	config.Notify = ParseInstalled("page generic://new/?template=json\ngeneric://chat/?template=json")
+	config.Notify = notify.ParseInstalled("page generic://new/?template=json\ngeneric://chat/?template=json")
 	l.relay = New(config)
 	l.step = l.relay.Stepper()
 	l.alerts = nil

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/notify"
 )
 
 // allSent is a part of the query for the shared log.
@@ -61,7 +63,7 @@ func TestTheRecordsOfAnOldAddressStopNoMessageToTheNewOne(t *testing.T) {
 	for status, want := range map[string]string{"firing": "new: CRITICAL home: CephOSDFull", "resolved": "new: Solved: no OSD is full (home)"} {
 		l, a := newLabWithOpenAlert(t, "CephOSDFull")
 		config := l.relay.Config
-		config.Notify = ParseInstalled("page generic://new/?template=json")
+		config.Notify = notify.ParseInstalled("page generic://new/?template=json")
 		l.results[startSent] = timeFor(a, endNow())
 		l.results[firesOnAPager] = timeFor(a, a.StartsAt)
 		for range 2 {

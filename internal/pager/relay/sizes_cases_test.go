@@ -14,7 +14,7 @@ import (
 
 // clusterOfSize returns a healthy cluster whose guests have their disks in Ceph. Half of the guests of each node are under HA.
 func clusterOfSize(nodes, guests int) cluster.State {
-	s := cluster.State{Name: "lab", Reader: "pve1", Quorate: new(true), At: endNow()}
+	s := cluster.State{Name: "lab", SourceNode: "pve1", Quorate: new(true), At: endNow()}
 	s.HA = &pve.HA{Master: "pve1", Arming: pve.HAArmed, Updated: s.At}
 	s.Ceph = &cluster.Ceph{Node: "pve1", Health: "HEALTH_OK", PGs: 512, Pools: []pve.Pool{{Name: "rbd", Size: 3, MinSize: 2}}}
 	s.Failover = &pve.Failover{FailoverConfig: pve.FailoverConfig{DisksOn: map[pve.GuestID][]string{}, Guests: map[int]pve.GuestNeeds{}}}
@@ -83,7 +83,7 @@ func casesOfSize(nodes, guests int) []sizeCase {
 		{"corosync is cut between all nodes", func(s *cluster.State) {
 			s.Quorate = new(false)
 			s.HA = nil
-			s.SetPager(&cluster.Pager{Alerts: []cluster.Alert{{Code: quorum.Code, Firing: true}}, Sight: cluster.Sight{Answering: s.NodeNames()}})
+			s.SetAlertState(&cluster.AlertState{Alerts: []cluster.Alert{{Code: quorum.Code, Firing: true}}, Sight: cluster.Sight{Answering: s.NodeNames()}})
 			for i := 1; i < nodes; i++ {
 				s.Nodes[i].Online = false
 			}

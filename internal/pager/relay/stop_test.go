@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/notify"
 )
 
 func TestTheRelayWaitsForARunningMessageWhenItEnds(t *testing.T) {
@@ -42,7 +44,7 @@ func TestTheRelayWaitsForARunningMessageWhenItEnds(t *testing.T) {
 			t.Errorf("the answer to the webhook is %s", answer.Status)
 		}
 	})
-	r := New(Config{Notify: ParseInstalled("generic+" + service.URL), Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: service.Client()})
+	r := New(Config{Notify: notify.ParseInstalled("generic+" + service.URL), Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: service.Client()})
 	if err := r.Serve(ctx, l); err != nil {
 		t.Error(err)
 	}

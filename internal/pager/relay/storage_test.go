@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // The watch saves the outbox while the handler of a webhook saves the log of sent alerts.
@@ -37,7 +37,7 @@ func (l *resetLab) fileProblems() string {
 	l.t.Helper()
 	server := httptest.NewServer(l.relay)
 	defer server.Close()
-	files, err := client.Pager{Relay: server.URL, Client: server.Client()}.RelayFiles(l.t.Context())
+	files, err := prom.Client{Relay: server.URL, HTTPClient: server.Client()}.RelayFiles(l.t.Context())
 	if err != nil || len(files) != 2 {
 		l.t.Fatalf("files %v: %v", files, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/test/stored"
 )
 
@@ -21,7 +22,7 @@ func TestAStoredOutboxOpensWhole(t *testing.T) {
 
 // A record counts only while the checksum of its address is the same, so this also proves that the checksums have not changed.
 func TestAStoredLogOfSentMessagesOpensWhole(t *testing.T) {
-	notify := ParseInstalled("page generic://phone/?template=json\ngeneric://chat/?template=json\nday generic://desk/?template=json")
+	notify := notify.ParseInstalled("page generic://phone/?template=json\ngeneric://chat/?template=json\nday generic://desk/?template=json")
 	l := &New(Config{Notify: notify, Now: endNow}).sentLog
 	if err := l.load(storedDir(t, "687bd9d4/sent.json"), receiversOf(notify), endNow()); err != nil {
 		t.Fatal(err)
@@ -30,12 +31,12 @@ func TestAStoredLogOfSentMessagesOpensWhole(t *testing.T) {
 }
 
 func TestAStoredNotifyFileOpensWhole(t *testing.T) {
-	var got []Address
-	for _, a := range ParseInstalled(string(stored.Read(t, "e515c1a/notify"))) {
+	var got []notify.Address
+	for _, a := range notify.ParseInstalled(string(stored.Read(t, "e515c1a/notify"))) {
 		got = append(got, a.Upgraded())
 	}
 
-	want := []Address{
+	want := []notify.Address{
 		{URL: "generic+http://127.0.0.1:8080/page?template=json"},
 		{URL: "me@example.com"},
 		{For: "page", URL: "ntfy://127.0.0.1:8080/topic?priority=urgent&scheme=http"},

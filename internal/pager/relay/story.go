@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // storyTimeout is how long a message waits for an exporter's list of current problems. After it, the message is sent with only the
@@ -88,5 +88,5 @@ func (r *Relay) askBestExporter(ctx context.Context, labels map[string]string) (
 		return rank
 	}
 	best := slices.MaxFunc(answering, func(a, b exporter) int { return rank(a) - rank(b) })
-	return client.ReadStory(ctx, r.Exporters, best.base, labels)
+	return prom.ReadStory(ctx, r.Exporters, best.base, labels)
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
 )
@@ -53,7 +54,7 @@ func (l *storyLab) RoundTrip(req *http.Request) (*http.Response, error) {
 func (l *storyLab) send(t *testing.T, status, name, severity string) string {
 	t.Helper()
 	c := &http.Client{Transport: l}
-	to := ParseInstalled("generic://phone.invalid/?template=json")
+	to := notify.ParseInstalled("generic://phone.invalid/?template=json")
 	r := New(Config{Notify: to, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: c, Exporters: c, Prometheus: "http://prometheus.invalid", Node: "pve1"})
 
 	a := Alert{

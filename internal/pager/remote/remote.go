@@ -1,4 +1,4 @@
-// Package remote finds the pagers of a cluster, and connects a client.Pager to them through SSH.
+// Package remote finds the pagers of a cluster, and connects a prom.Client to them through SSH.
 package remote
 
 import (
@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // ProgramOf returns the path of the quorate program that runs the relay on a node, or "" if the node has no pager.
@@ -46,7 +46,7 @@ type tunnelDialer interface {
 
 // FindPager returns a client for the first of the named nodes that has a pager. The client connects through an SSH tunnel. The result is
 // nil if no pager is found, or if shells cannot forward connections.
-func FindPager(ctx context.Context, shells Shells, names ...string) *client.Pager {
+func FindPager(ctx context.Context, shells Shells, names ...string) *prom.Client {
 	through, ok := shells.(tunnelDialer)
 	if !ok {
 		return nil
@@ -61,17 +61,17 @@ func FindPager(ctx context.Context, shells Shells, names ...string) *client.Page
 	return nil
 }
 
-func tunnelTo(through tunnelDialer, shell nodes.Shell, node string) client.Pager {
+func tunnelTo(through tunnelDialer, shell nodes.Shell, node string) prom.Client {
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
 		return through.Dial(ctx, node, address)
 	}
-	p := client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+	p := prom.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
 	p.Password = passwordOn(shell)
 	return p
 }
 
 // passwordOn reads the password of a node's pager.
-func passwordOn(node nodes.Shell) client.PasswordSource {
+func passwordOn(node nodes.Shell) prom.PasswordSource {
 	return func(ctx context.Context) (string, error) {
 		password, err := nodes.Read(ctx, node, pager.PasswordFile)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -103,8 +103,8 @@ func HistorySources(ctx context.Context, shells Shells, names ...string) []histo
 
 // ReadOnly returns a client for the pager of a node. For each request, the client runs curl on that node. It supports only GET, and is
 // slow. But it needs no tunnel, so it works even if sshd forbids forwarding.
-func ReadOnly(node nodes.Shell) client.Pager {
-	p := client.Local(curlTransport{node})
+func ReadOnly(node nodes.Shell) prom.Client {
+	p := prom.Local(curlTransport{node})
 	p.Password = passwordOn(node)
 	p.Timeout = 10 * time.Second // curl's own time limit must expire first, because its error names the cause
 	return p

@@ -12,21 +12,21 @@ import (
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/wait"
 )
 
 // A Chain is the path of an alert through the pager of one node: Prometheus, Alertmanager, the relay and the receivers.
 type Chain struct {
-	client.Pager
+	prom.Client
 	Peers  []string     // addresses of the other Alertmanagers
 	Report func(string) // called with a line for each successful step, warning and note
 }
 
 // Local returns the chain of this node.
 func Local(report func(string)) Chain {
-	return Chain{Pager: client.Here(), Peers: installedPeers(), Report: report}
+	return Chain{Client: prom.Here(), Peers: installedPeers(), Report: report}
 }
 
 // The time limits of the steps of a test. The rule needs a scrape and an evaluation, which take up to 15 s each. Before the delivery,
@@ -40,7 +40,7 @@ const (
 // setAddressesAdvice tells the user how to add or change an address.
 const setAddressesAdvice = "run `quorate pager install` with --notify for each address that you want to keep, because they replace the installed ones"
 
-// Test sends a test alert, and waits until each receiver of critical alerts has accepted it. It returns a *client.BrokenError for the first
+// Test sends a test alert, and waits until each receiver of critical alerts has accepted it. It returns a *prom.BrokenError for the first
 // step that fails.
 func (c Chain) Test(ctx context.Context) error {
 	began := time.Now()
@@ -48,7 +48,7 @@ func (c Chain) Test(ctx context.Context) error {
 		c.Report(fmt.Sprintf("%5.1f s  ", time.Since(began).Seconds()) + fmt.Sprintf(format, args...))
 	}
 
-	trial, err := client.AskRelay[relay.Trial](ctx, c.Pager, http.MethodPost, "/test")
+	trial, err := prom.AskRelay[relay.Trial](ctx, c.Client, http.MethodPost, "/test")
 	if err != nil {
 		return broken("relay", err.Error(), "install the pager with `quorate pager install`, or check `journalctl -u "+pager.RelayUnit+"`")
 	}
@@ -99,7 +99,7 @@ func (c Chain) waitForAlertmanager(ctx context.Context, id string) error {
 		if err != nil {
 			return broken("Alertmanager", err.Error(), "check `journalctl -u "+pager.AlertmanagerUnit+"`")
 		}
-		i := slices.IndexFunc(all, func(t client.Alert) bool { return t.Labels["test"] == id })
+		i := slices.IndexFunc(all, func(t prom.Alert) bool { return t.Labels["test"] == id })
 		switch {
 		case i < 0:
 			return broken("Alertmanager", "the alert fires, but Alertmanager has not received it", "check `journalctl -u "+pager.PrometheusUnit+"`")
@@ -116,7 +116,7 @@ func (c Chain) waitForAlertmanager(ctx context.Context, id string) error {
 func (c Chain) waitForReceivers(ctx context.Context, report func(string, ...any)) error {
 	reported := map[string]bool{}
 	return retryUntilSuccess(ctx, deliveryTimeout, func() error {
-		trial, err := client.AskRelay[relay.Trial](ctx, c.Pager, http.MethodGet, "/test")
+		trial, err := prom.AskRelay[relay.Trial](ctx, c.Client, http.MethodGet, "/test")
 		if err != nil {
 			return broken("relay", err.Error(), "check `journalctl -u "+pager.RelayUnit+"`")
 		}
@@ -152,4 +152,4 @@ func (c Chain) ReportSilences(ctx context.Context) {
 	}
 }
 
-func broken(link, why, do string) error { return &client.BrokenError{Link: link, Why: why, Do: do} }
+func broken(link, why, do string) error { return &prom.BrokenError{Link: link, Why: why, Do: do} }

@@ -6,13 +6,13 @@ import (
 	"github.com/quorate/quorate/internal/pve/calendar"
 )
 
-// A Judgement says whether a scheduled job works. Of two, the higher one counts.
-type Judgement int
+// A JobHealth says whether a scheduled job works. Of two, the higher one counts.
+type JobHealth int
 
 // The judgements.
 const (
 	// Works means that nothing is missing.
-	Works Judgement = iota
+	Works JobHealth = iota
 	// Undecided means that a fact is missing, or that the job is trying again.
 	Undecided
 	// Excused means that something is missing for a known reason. That begins no fault, and ends none that has lasted some minutes.
@@ -45,8 +45,8 @@ type BackupEvidence struct {
 // JudgeBackups judges each storage to which a job should save a guest of the node. A backup is overdue if a job was due twice since the
 // last one, and the first of these runs is backupGracePeriod ago. One run would not do, because Proxmox VE does not record when a job was
 // created or changed.
-func (e BackupEvidence) JudgeBackups(guests []GuestSchedule) map[StoredGuest]Judgement {
-	all := map[StoredGuest]Judgement{}
+func (e BackupEvidence) JudgeBackups(guests []GuestSchedule) map[StoredGuest]JobHealth {
+	all := map[StoredGuest]JobHealth{}
 	limits := map[string]backupLimits{} // by schedule
 	for _, g := range guests {
 		for _, job := range g.Selections {
@@ -106,7 +106,7 @@ func (e BackupEvidence) limitsOf(schedule string) backupLimits {
 	return backupLimits{plain: limit(lastRun, begun), withoutRunning: limit(lastRun, ended), withoutDowntime: limit(lastRunWhileOn, ended)}
 }
 
-func (e BackupEvidence) judge(g GuestSchedule, job JobSelection, limit backupLimits) Judgement {
+func (e BackupEvidence) judge(g GuestSchedule, job JobSelection, limit backupLimits) JobHealth {
 	stored := StoredGuest{ID: g.ID, Storage: job.Storage}
 	last := e.LastBackup(stored)
 	created := later(g.Created, e.Replaced[g.ID])

@@ -34,7 +34,7 @@ func TestABackupIsOverdueAfterTwoRunsThatNothingExplains(t *testing.T) {
 		schedule string
 		last     time.Time
 		change   func(*overdueCase)
-		want     Judgement
+		want     JobHealth
 	}{
 		{"saved last night", "01:00", june(14, 2), nil, Works},
 		{"one night missed", "01:00", june(13, 2), nil, Works},
@@ -141,7 +141,7 @@ func (s *scheduledSite) Do(ctx context.Context, method, path string, params pve.
 	return nil
 }
 
-func (s *scheduledSite) want100(want Judgement) {
+func (s *scheduledSite) want100(want JobHealth) {
 	s.t.Helper()
 	node := s.guestsOn[100]
 	evidence, isRead := s.view.BackupEvidence(node, s.now)
@@ -171,7 +171,7 @@ func TestWithATokenTheJobsAreComparedWithTheLogsOfAllNodes(t *testing.T) {
 }
 
 func TestWithATokenAChangedJobGetsTwoRuns(t *testing.T) {
-	for job, want := range map[string]Judgement{
+	for job, want := range map[string]JobHealth{
 		nightlyJob: Fails,
 		strings.Replace(nightlyJob, "01:00", "02:00", 1):        Excused,
 		strings.Replace(nightlyJob, `"100"`, `"101"`, 1):        Works,

@@ -24,14 +24,14 @@ const (
 // The values are those of job_status in PVE::ReplicationState. After a failure, a job is not tried again while its target is offline. So
 // a node that is off causes one failed run, and no fault. A job whose target was removed from the cluster would wait forever.
 // maxFailures replaces replicationFailures unless it is 0.
-func JudgeReplications(jobs []pve.ReplicationJob, nodes []string, now time.Time, maxFailures float64) map[string]Judgement {
+func JudgeReplications(jobs []pve.ReplicationJob, nodes []string, now time.Time, maxFailures float64) map[string]JobHealth {
 	// A node runs one job at a time, so all its jobs wait for a first run.
 	copiesWholeDisks := slices.ContainsFunc(jobs, func(j pve.ReplicationJob) bool {
 		isUnfinished := j.LastSync.V == 0 && j.FailCount.V == 0 && !j.Disable.V
 		return isUnfinished && now.Sub(time.Unix(j.LastTry.V, 0)) < maxFirstReplication
 	})
 
-	all := make(map[string]Judgement, len(jobs))
+	all := make(map[string]JobHealth, len(jobs))
 	for _, j := range jobs {
 		isBeingRemoved := j.NextSync.V == 1
 		isLate := j.NextSync.V > 1 && now.Sub(time.Unix(j.NextSync.V, 0)) > maxReplicationDelay

@@ -22,7 +22,7 @@ func TestAReplicationFailsAfterTwoFailedRunsOrAnHourOfDelay(t *testing.T) {
 
 	for name, tt := range map[string]struct {
 		jobs []pve.ReplicationJob
-		want Judgement
+		want JobHealth
 	}{
 		"it works":                          {one(0, now-60, now-60, now+840), Works},
 		"it runs once a week":               {one(0, now-100*hour, now-100*hour, now+68*hour), Works},
@@ -79,7 +79,7 @@ func TestANodeWithoutAReplicationJobIsKnownToHaveNone(t *testing.T) {
 
 func TestTheUserChoosesTheFailuresOfAReplication(t *testing.T) {
 	jobs := []pve.ReplicationJob{{ID: "100-0", FailCount: pve.Int{V: 3, Known: true}}}
-	for threshold, want := range map[float64]Judgement{3: Fails, 4: Undecided} {
+	for threshold, want := range map[float64]JobHealth{3: Fails, 4: Undecided} {
 		if got := JudgeReplications(jobs, nil, time.Unix(0, 0), threshold)["100-0"]; got != want {
 			t.Errorf("with the threshold %g: got %v, want %v", threshold, got, want)
 		}

@@ -17,7 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
-	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -118,7 +118,7 @@ func (c *stockChat) wantNone(t *testing.T, text string) {
 
 // A stockStack is a Prometheus with the core, and two Alertmanagers, of which one has the core's inhibitions.
 type stockStack struct {
-	prometheus        pagerclient.Pager
+	prometheus        prom.Client
 	plain, inhibiting *stockChat
 }
 
@@ -146,7 +146,7 @@ func startStockStack(t *testing.T, job string, shorter ...string) stockStack {
 	address := testkit.Address(t)
 	startDaemon(t, "prometheus", "--config.file="+writePaced(t, "prometheus.yml", whole),
 		"--storage.tsdb.path="+t.TempDir(), "--web.listen-address="+address)
-	s.prometheus = pagerclient.Direct("http://"+address, "")
+	s.prometheus = prom.Direct("http://"+address, "")
 	return s
 }
 

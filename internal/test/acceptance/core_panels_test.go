@@ -12,9 +12,9 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/dashboards"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/incidents"
 	"github.com/quorate/quorate/internal/test/paneltext"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // checkPanelsWithoutRules waits until each panel of the dashboards that need only the exporter shows this state of TestLabTheCoreAlone.
@@ -25,7 +25,7 @@ func checkPanelsWithoutRules(t *testing.T, w *workstation, state string) {
 		"$job", "quorate", "$main_job", "quorate", "$cluster", ".*", "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*",
 		"$top_cpu", ".*", "$top_memory", ".*", "$ha_bars", ".*")
 	query := func(expr string) (model.Vector, error) {
-		return w.samples(variables.Replace(rulegen.WithJobVariables(dashboards.Resolve(expr))))
+		return w.samples(variables.Replace(metricname.WithJobVariables(dashboards.Resolve(expr))))
 	}
 
 	polling.Eventually(t, func() error {

@@ -19,8 +19,8 @@ import (
 
 	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const dashboardWeek = 7 * 24 * time.Hour
@@ -38,7 +38,7 @@ func (b *bench) loadDashboards(t *testing.T) {
 	prometheus := p.start(t, "quorate-prometheus", true, noCompaction)
 	awaitResult(t, p.prometheus(), "vector(1)")
 
-	names := rulegen.DefaultNames()
+	names := metricname.DefaultNames()
 	for _, span := range []time.Duration{time.Hour, dashboardWeek} {
 		loader := dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span, names}
 		for _, d := range dashboards.All() {
@@ -64,7 +64,7 @@ func (b *bench) dashboardsWithAToken(t *testing.T) {
 	awaitResult(t, p.prometheus(), "count(up)")
 
 	for _, span := range []time.Duration{time.Hour, dashboardWeek} {
-		b.compareDashboards(t, dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span, rulegen.Names{NodeJob: scrapedJob}})
+		b.compareDashboards(t, dashboardLoader{prometheus, promAPI(t, p.prometheus()), end, span, metricname.Names{NodeJob: scrapedJob}})
 	}
 }
 
@@ -177,7 +177,7 @@ type dashboardLoader struct {
 	api        v1.API
 	end        time.Time
 	span       time.Duration
-	names      rulegen.Names
+	names      metricname.Names
 }
 
 // A dashboardQuery is a query that Grafana sends for each refresh.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
@@ -154,7 +154,7 @@ func installPagerOnNode(t *testing.T, l *lab.Lab, r release, node int) installed
 		config.Nodes = append(config.Nodes, install.Node{Name: lab.NodeName(n), Addr: l.Addr(n, lab.Link0)})
 	}
 	config.Pagers = config.Nodes
-	config.Notify = []relay.Address{{URL: "generic+http://" + acceptMessages(t, l, node)}}
+	config.Notify = []notify.Address{{URL: "generic+http://" + acceptMessages(t, l, node)}}
 
 	p.writeFiles(t, r.pagerFiles(t, config, node-1), "/usr/bin/prometheus", p.root+"/prometheus")
 	if _, err := l.Run(t.Context(), node, "sh", "-ec", preparePagerNode, "sh", p.root, r.program); err != nil {

@@ -16,9 +16,9 @@ import (
 
 	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/alertconfig"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A boardState is a state of the lab, and what the dashboards must show in it: all panels that always
@@ -341,7 +341,7 @@ func rulesForGuestsWithoutBackup(t *testing.T) fs.FS {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := config.Apply(rulegen.DefaultNames(), nil)
+	files, err := config.Apply(metricname.DefaultNames(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

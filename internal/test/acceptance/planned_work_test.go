@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -108,7 +108,7 @@ func watchWithAToken(t *testing.T, l *lab.Lab, alertmanager string) *tokenSite {
 
 	address := testkit.Address(t)
 	startDaemon(t, "prometheus", "--config.file="+write(t, "prometheus.yml", config), "--storage.tsdb.path="+t.TempDir(), "--web.listen-address="+address)
-	site.prometheus = pagerclient.Direct("http://"+address, "")
+	site.prometheus = prom.Direct("http://"+address, "")
 	return site
 }
 

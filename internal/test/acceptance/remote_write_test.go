@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
@@ -39,7 +40,7 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	got := &people{}
 	phone := httptest.NewServer(got.hook("pve1"))
 	defer phone.Close()
-	notify, err := relay.ParseNotify("generic+" + phone.URL + "/page?template=json")
+	notify, err := notify.ParseNotify("generic+" + phone.URL + "/page?template=json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +107,7 @@ func addEndedAlert(t *testing.T, storeURL, cluster string) {
 	awaitResult(t, storeURL, "last_over_time("+series+"[1h])")
 }
 
-func (p installedPager) startRelay(t *testing.T, notify []relay.Address) {
+func (p installedPager) startRelay(t *testing.T, notify []notify.Address) {
 	t.Helper()
 	at, err := net.Listen("tcp", p.ports[pager.RelayPort])
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
 
-	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -118,7 +118,7 @@ func TestTheCommandsOfComposeSendALostNodeToTheReceiver(t *testing.T) {
 	for _, service := range []string{"exporter", "prometheus", "alertmanager"} {
 		compose.start(t, service)
 	}
-	site.prometheus = pagerclient.Direct(compose.ports.Replace("http://localhost:9090"), compose.ports.Replace("http://localhost:9093"))
+	site.prometheus = prom.Direct(compose.ports.Replace("http://localhost:9090"), compose.ports.Replace("http://localhost:9093"))
 
 	loseANode(t, site, receiver)
 	if out, err := exec.CommandContext(t.Context(), program(t), "check", "--prometheus", site.prometheus.Prometheus).CombinedOutput(); err != nil {
@@ -271,7 +271,7 @@ func TestComposeRunsInDocker(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	site.prometheus = pagerclient.Direct("http://localhost:9090", "http://localhost:9093")
+	site.prometheus = prom.Direct("http://localhost:9090", "http://localhost:9093")
 	loseANode(t, site, receiver)
 	if err := compose("exec", "-T", "exporter", "quorate", "check", "--prometheus", "http://localhost:9090", "--test-alert"); err != nil {
 		t.Error("check: ", err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -95,7 +95,7 @@ func TestTheChatsOfChapter1GetTheWordsOfTheMail(t *testing.T) {
 
 	alertmanager, chats := startChatAlertmanager(t)
 	job := strings.NewReplacer("rule_files: [core.yaml]\n", "", "localhost:9921", strings.TrimPrefix(site.exporter.url, "http://")).Replace(site.job)
-	site.prometheus = pagerclient.Direct(startMailingPrometheus(t, readExample(t, "../alerts/core.yaml"), job, alertmanager), "")
+	site.prometheus = prom.Direct(startMailingPrometheus(t, readExample(t, "../alerts/core.yaml"), job, alertmanager), "")
 	site.awaitSeries(t, `sum(pve_onboot_status) == 40 and sum(pve_up{id=~"qemu/.+"}) == 42`)
 
 	const links = `\n+Runbook: https://\S+\.md\n(?s:.*)Status page: http://monitor:9921/$`

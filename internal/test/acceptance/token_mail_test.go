@@ -18,7 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
-	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/mailserver"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -139,7 +139,7 @@ func TestTheMailsOfChapter1NameTheGuests(t *testing.T) {
 	box := &mailbox{}
 	job := strings.NewReplacer("rule_files: [core.yaml]\n", "", "localhost:9921", strings.TrimPrefix(site.exporter.url, "http://")).Replace(site.job)
 	url := startMailingPrometheus(t, readExample(t, "../alerts/core.yaml"), job, startExampleAlertmanager(t, box))
-	site.prometheus = pagerclient.Direct(url, "")
+	site.prometheus = prom.Direct(url, "")
 	site.awaitSeries(t, `sum(pve_onboot_status) == 2 and sum(pve_up{id=~"qemu/.+"}) == 4`)
 
 	site.KillGuest(101)

@@ -19,7 +19,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
-	pagerclient "github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -31,7 +31,7 @@ type tokenSite struct {
 	flags      []string // of `quorate serve`
 	job        string   // for prometheus.yml
 	exporter   *exporter
-	prometheus pagerclient.Pager
+	prometheus prom.Client
 }
 
 // newTokenSite returns a cluster whose first guest, vm:100, runs on pve1 under HA. It starts no exporter.
@@ -139,7 +139,7 @@ func (s *tokenSite) startPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
-	s.prometheus = pagerclient.Direct("http://"+address, "")
+	s.prometheus = prom.Direct("http://"+address, "")
 }
 
 // awaitSeries waits until a query has a result.

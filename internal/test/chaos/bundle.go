@@ -17,9 +17,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -33,7 +33,7 @@ type bundle struct {
 	rules  []alerts.Group // from which groups is made
 	groups []shippedGroup
 	panels []panel // of the dashboard Cluster
-	notify []relay.Address
+	notify []notify.Address
 	// The sentences of messages and views, and those of the history.
 	present, past *grammar
 	// The settings that `quorate pager install` writes for a small and for a large cluster, and those of the shipped examples.
@@ -64,7 +64,7 @@ type shippedRule struct {
 }
 
 func loadBundle() (b *bundle, err error) {
-	b = &bundle{notify: []relay.Address{{URL: "generic://" + phoneHost + "/?template=json"}}}
+	b = &bundle{notify: []notify.Address{{URL: "generic://" + phoneHost + "/?template=json"}}}
 	b.present = newGrammar(nodeForms(), unitForms(), guestForms(), cephForms(), otherForms(), outlookForms(), meanings())
 	b.past = newGrammar(historyForms())
 	small, err := b.pagerFiles(0)

@@ -26,7 +26,7 @@ const (
 type Demo struct {
 	week       *week
 	clock      *steppedClock
-	facts      *collector.PVEFacts // the same on each node
+	facts      *collector.CachedAnswers // the same on each node
 	faults     []activeFault
 	migrations []*demoMigration
 	messages   []inbox.Message
@@ -52,7 +52,7 @@ func NewDemo(ctx context.Context, nodes int, at time.Time) (*Demo, error) {
 	const seed = 1 // with an odd one, the pagers leave out the copies of series
 	k := newWeek(b, sites.Demo(nodes), onNodes, seed, options{})
 	d := &Demo{week: k, clock: &steppedClock{}, pages: map[*node]demoPages{}}
-	d.facts = collector.NewPVEFacts(d.apiOf(k.nodes[0]), nil)
+	d.facts = collector.NewCachedAnswers(d.apiOf(k.nodes[0]), nil)
 	k.origin = at.Add(-warmUp).Truncate(time.Minute)
 	k.now = -tick
 	k.wall = d.clock

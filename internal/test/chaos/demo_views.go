@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/command/whatif"
 	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pager/history"
 )
 
 // demoPages last as long as their exporter, because they remember the history and the migrations.

@@ -92,13 +92,13 @@ func TestEachStateInAVerdictHasAForm(t *testing.T) {
 // stateWithLostNode returns a cluster without pve2. Its only guest is off.
 func stateWithLostNode() cluster.State {
 	return cluster.State{
-		At:      time.Unix(1_800_000_000, 0),
-		Reader:  "pve1",
-		Quorate: new(true),
-		Votes:   &pve.Votes{Present: 2, Expected: 3, Majority: 2},
-		Nodes:   []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2"}, {Name: "pve3", Online: true}},
-		Guests:  []pve.Guest{{VMID: 100, Kind: pve.KindVM, Node: "pve1", Status: pve.StatusStopped}},
-		HA:      &pve.HA{Master: "pve1", Arming: pve.HAArmed},
-		Ceph:    &cluster.Ceph{Absent: true},
+		At:         time.Unix(1_800_000_000, 0),
+		SourceNode: "pve1",
+		Quorate:    new(true),
+		Votes:      &pve.Votes{Present: 2, Expected: 3, Majority: 2},
+		Nodes:      []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2"}, {Name: "pve3", Online: true}},
+		Guests:     []pve.Guest{{VMID: 100, Kind: pve.KindVM, Node: "pve1", Status: pve.StatusStopped}},
+		HA:         &pve.HA{Master: "pve1", Arming: pve.HAArmed},
+		Ceph:       &cluster.Ceph{Absent: true},
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // A monitor is the Prometheus, the Alertmanager and the relay of one machine. Each node has one, which runs only if the world has
@@ -78,8 +78,8 @@ func (m *monitor) ownNode() *node {
 	return m.node
 }
 
-func (m *monitor) pager() client.Pager {
-	return client.Pager{Prometheus: prometheusURL(), Alertmanager: alertmanagerURL(), Client: m.client}
+func (m *monitor) pager() prom.Client {
+	return prom.Client{Prometheus: prometheusURL(), Alertmanager: alertmanagerURL(), HTTPClient: m.client}
 }
 
 func (m *monitor) prometheusRuns() bool {

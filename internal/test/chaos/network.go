@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 const (
@@ -162,7 +162,7 @@ func (n network) queryRange(ctx context.Context, text string, from, to time.Time
 	return json.Marshal(append(promql.Matrix{}, matrix...))
 }
 
-func (n network) alertmanagerStatus() (s client.Status) {
+func (n network) alertmanagerStatus() (s prom.Status) {
 	s.Cluster.Name = n.alertmanager.name
 	s.Cluster.Status = "ready"
 	for _, name := range n.alertmanager.members(n.world.wall.Now()) {

@@ -18,8 +18,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/internal/exporter/server"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // ownExporterID is that of the exporter whose page a test opens.
@@ -39,8 +39,8 @@ func newOwnPrometheus(w *world, core *coreWatch) ownPrometheus {
 		store := core.engine.store
 		store.write(store.get(l, usualInterval.Milliseconds()), w.origin.UnixMilli(), value)
 	}
-	add(ownExporterID, client.ExporterIDMetric, clusterName, "quorate")
-	add(ownExporterID+1, client.ExporterIDMetric, "other", "quorate")
+	add(ownExporterID, prom.ExporterIDMetric, clusterName, "quorate")
+	add(ownExporterID+1, prom.ExporterIDMetric, "other", "quorate")
 	add(1, "quorate_source_up", "other", "quorate", "source", "pve")
 	add(0.99, "pve_cpu_usage_ratio", "other", "quorate", "id", "node/pve1")
 	add(0.99, "pve_cpu_usage_ratio", clusterName, "pve-exporter", "id", "node/pve1")
@@ -81,10 +81,10 @@ func (p ownPrometheus) listRules() ([]byte, error) {
 
 // connect sets what --web.prometheus-url sets.
 func (p ownPrometheus) connect(config *server.Config, hasOnlyToken bool) {
-	pager := client.Pager{Prometheus: "localhost:9090", Client: &http.Client{Transport: p}}.WithBundleNames()
+	pager := prom.Client{Prometheus: "localhost:9090", HTTPClient: &http.Client{Transport: p}}.WithBundleNames()
 	config.History = &history.Recent{Pager: pager, ExporterID: ownExporterID, HasOnlyToken: hasOnlyToken}
 	if !hasOnlyToken {
-		config.Alerts = &client.Finder{Local: pager, Expected: func() bool { return true }}
+		config.Alerts = &prom.Finder{Local: pager, Expected: func() bool { return true }}
 	}
 }
 

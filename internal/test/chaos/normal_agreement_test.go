@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // answers say whether the core, the full set and the page report a fault. A pending alert counts, because the waits differ.
@@ -29,7 +30,7 @@ type judgedRun struct {
 // judgeWithFile plays a case with the package, and gives one alerts file to the exporters and to the full set.
 func (c restartCase) judgeWithFile(t *testing.T, file string, alerts []string) judgedRun {
 	b := coreAloneBundle(t)
-	b.plain.jobs[0].Name = rulegen.DefaultNames().NodeJob
+	b.plain.jobs[0].Name = metricname.DefaultNames().NodeJob
 	readFullSet(t, b, file)
 	groups := b.groups
 	b.groups = nil
@@ -64,7 +65,7 @@ func readFullSet(t *testing.T, b *bundle, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	changed, err := config.Apply(rulegen.DefaultNames(), nil)
+	changed, err := config.Apply(metricname.DefaultNames(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/paneltext"
 	"github.com/quorate/quorate/internal/test/sites"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const untidyFile = `alerts:
@@ -82,7 +82,7 @@ func playUntidy(t *testing.T, file string, plan func(*week), check func(*untidyR
 	c.play(t, coreAloneBundle(t), tokenWay, func(r *restartRun) {
 		u := &untidyRun{restartRun: r, token: r.exporters.(*tokenExporter).token, containerUse: 0.92, tags: "lab"}
 		u.token.settings = settingsOf(t, file)
-		u.token.job.Name = rulegen.DefaultNames().NodeJob // a panelReader has no menu Job
+		u.token.job.Name = metricname.DefaultNames().NodeJob // a panelReader has no menu Job
 		u.token.api.step(func() {
 			u.token.api.addLoad = u.untidy
 			u.token.api.amend = nil

@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/dashboards"
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A pastRow is a row of the table of past alerts. Its times are from the epoch.
@@ -75,7 +75,7 @@ type alertPast struct {
 func newAlertPast(runs ...minutes) alertPast {
 	p := alertPast{newStore(false), runs}
 	for _, run := range runs {
-		p.write(labels.FromStrings("__name__", "up", "job", rulegen.DefaultNames().NodeJob), run, 1)
+		p.write(labels.FromStrings("__name__", "up", "job", metricname.DefaultNames().NodeJob), run, 1)
 	}
 	return p
 }
@@ -198,7 +198,7 @@ func playNight(t *testing.T) (r *tokenRow) {
 		w.after(warmUp, func() { night.begin(w) })
 
 		r = &tokenRow{tokenRun: startTokenRun(t, b, w, nil)}
-		r.job.Name = rulegen.DefaultNames().NodeJob // a panelReader has no menu Job
+		r.job.Name = metricname.DefaultNames().NodeJob // a panelReader has no menu Job
 		r.play(nightLasts, r.stepWorld, r.writeAlerts)
 		r.engine.store.stop(r.origin.Add(r.now + tick).UnixMilli())
 	})

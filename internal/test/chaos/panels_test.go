@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/dashboards"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A situation is a moment at which somebody opens the dashboards.
@@ -107,7 +107,7 @@ func (r panelReader) readAll(ctx context.Context) (data panelData, err error) {
 				if results[expr], err = r.read(ctx, q.Expr, span, usualInterval); err != nil {
 					return data, err
 				}
-				results[rulegen.WithJobVariables(expr)] = results[expr] // for the pages with the menu Job
+				results[metricname.WithJobVariables(expr)] = results[expr] // for the pages with the menu Job
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/promql"
 
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"

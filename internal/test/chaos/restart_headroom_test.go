@@ -130,7 +130,7 @@ func (h *headroom) equip(e *exporter, all *collector.Sources) {
 	}
 }
 
-// headroomAPI adds the requests of collector.PVEFacts to the API of a node.
+// headroomAPI adds the requests of collector.CachedAnswers to the API of a node.
 type headroomAPI struct {
 	collector.PVEAPI
 	headroom *headroom

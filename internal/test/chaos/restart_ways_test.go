@@ -113,12 +113,12 @@ type nodeExporters struct {
 	job      scrapeJob
 	targets  []*target
 	monitors map[*node]*qemuMonitors
-	facts    map[*node]*collector.PVEFacts
+	facts    map[*node]*collector.CachedAnswers
 	stopped  []*node
 }
 
 func (r *restartRun) startWithPackage(b *bundle, s *sequence) {
-	e := &nodeExporters{run: r, sequence: s, job: b.plain.jobs[0], monitors: map[*node]*qemuMonitors{}, facts: map[*node]*collector.PVEFacts{}}
+	e := &nodeExporters{run: r, sequence: s, job: b.plain.jobs[0], monitors: map[*node]*qemuMonitors{}, facts: map[*node]*collector.CachedAnswers{}}
 	s.equip = e.equip
 	if r.week == nil { // to sample the VMs of a site for a day would take seconds
 		for _, n := range r.nodes {
@@ -146,7 +146,7 @@ func (e *nodeExporters) equip(one *exporter, all *collector.Sources) error {
 	r.headroom.equip(one, all)
 	r.lost.equip(one, all)
 	all.Normal = func() normal.Settings { return r.settings }
-	all.PVE.Facts = collector.NewPVEFacts(all.PVE.API, nil)
+	all.PVE.Facts = collector.NewCachedAnswers(all.PVE.API, nil)
 	all.PVE.Facts.Refresh(r.t.Context(), time.Now)
 	e.facts[one.self] = all.PVE.Facts
 	return nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 // historyLag is how late the history can date an event: Proxmox VE or Ceph report it, an exporter is scraped, and a rule records it.

@@ -264,7 +264,7 @@ func TestOneBadAnswerToATokenEndsNoFault(t *testing.T) {
 func TestATokenShowsNoGuestOfALostNodeAsUp(t *testing.T) {
 	guestsUp := func(r *tokenRun) (ids []string) {
 		families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
-		for s, up := range collector.NewFacts(families).Each("pve_up") {
+		for s, up := range collector.NewMetricSet(families).Each("pve_up") {
 			if id := s.Label("id"); up == 1 && strings.HasPrefix(id, "qemu/") {
 				ids = append(ids, id)
 			}

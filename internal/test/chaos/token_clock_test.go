@@ -14,7 +14,7 @@ func TestATokenWithAWrongClockCountsAFailover(t *testing.T) {
 		}
 
 		families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
-		if got := collector.NewFacts(families).Sum("pve_ha_failover_total"); got != 1 {
+		if got := collector.NewMetricSet(families).Sum("pve_ha_failover_total"); got != 1 {
 			r.t.Errorf("%v failovers are counted, want 1", got)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/sites"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // The moments of the events that planEvents plans.
@@ -41,7 +41,7 @@ func playTokenDemoOf(t *testing.T, nodes, withoutJob int) (e *engine) {
 		d.planEvents(t)
 
 		r := startTokenRun(t, b, k.world, k)
-		r.job.Name = rulegen.DefaultNames().NodeJob // a panelReader has no menu Job
+		r.job.Name = metricname.DefaultNames().NodeJob // a panelReader has no menu Job
 		r.api.step(func() {
 			r.api.amend = func(request string, answer any) any { return d.addUsage(request, answer, withoutJob) }
 			r.api.addLoad = d.addLoad

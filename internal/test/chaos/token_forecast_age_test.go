@@ -85,7 +85,7 @@ func TestBothWaysShowThatAGuestLosesItsUSBDevice(t *testing.T) {
 		for how, e := range map[string]*collector.Exporter{"with a token": r.exporter, "with the package": r.onNode.Exporter} {
 			families, _ := e.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
 			var got []string
-			for s := range collector.NewFacts(families).Each("quorate_guest_failover_note_info") {
+			for s := range collector.NewMetricSet(families).Each("quorate_guest_failover_note_info") {
 				got = append(got, s.Label("id")+": "+s.Label("text"))
 			}
 			if want := theGuest + ": " + note; len(got) != 1 || got[0] != want {

@@ -25,7 +25,7 @@ type forecastView struct {
 
 func forecastOf(t *testing.T, e *collector.Exporter) forecastView {
 	families, _ := e.Scrape(t.Context(), collector.Filter{}).Gather() // never fails
-	facts := collector.NewFacts(families)
+	facts := collector.NewMetricSet(families)
 
 	v := forecastView{guests: map[string]string{}, tolerated: facts.By("quorate_node_loss_tolerated", "node")}
 	for s := range facts.Each("quorate_guest_failover_info") {

@@ -156,7 +156,7 @@ func TestATokenPromisesNoRestartWithoutAStandbyManager(t *testing.T) {
 			return
 		}
 		families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
-		facts := collector.NewFacts(families)
+		facts := collector.NewMetricSet(families)
 		tolerated := facts.By("quorate_node_loss_tolerated", "node")
 		outcomes := facts.By("quorate_guest_lost_info", "outcome")
 
@@ -182,7 +182,7 @@ func TestATokenPromisesARestartOnlyOfGuestsThatItHasRead(t *testing.T) {
 			got := ""
 			playForecast(t, sites.Demo(3), end, prepare, func(r *forecastRun) {
 				families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
-				for s := range collector.NewFacts(families).Each("quorate_guest_lost_info") {
+				for s := range collector.NewMetricSet(families).Each("quorate_guest_lost_info") {
 					if s.Label("id") == theGuest {
 						got = s.Label("outcome")
 					}

@@ -109,7 +109,7 @@ func TestAPvedaemonThatHangsCostsATokenNoScrapeOfCeph(t *testing.T) {
 			time.Sleep(time.Second)
 
 			families, _ := r.exporter.Scrape(r.t.Context(), collector.Filter{}).Gather() // never fails
-			if _, has := collector.NewFacts(families).One("ceph_health_status"); !has {
+			if _, has := collector.NewMetricSet(families).One("ceph_health_status"); !has {
 				r.t.Errorf("pvedaemon hangs after %s, and the next scrape lacks the health of Ceph", end)
 			}
 		})

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/history"
 )
 
 // checkHistory runs `quorate history` beside each Prometheus. Nodes that reach the same pagers must show the same.

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // A panel is a part of the dashboard Cluster, as Grafana gets it.
@@ -102,7 +102,7 @@ func (p panel) wordsOf(column string) (words mappings, err error) {
 }
 
 func (s viewer) queryDashboard(ctx context.Context, expr string) (promql.Vector, error) {
-	names := rulegen.DefaultNames()
+	names := metricname.DefaultNames()
 	menus := strings.NewReplacer("$cluster", s.cluster, "$main_job", names.NodeJob, "$job", strings.Join(names.Jobs(), "|"))
 	return s.views.instant(ctx, s.monitor, menus.Replace(expr))
 }

@@ -14,7 +14,7 @@ import (
 // Healthy is a cluster of three nodes with Ceph. vm:100 is under HA on pve1.
 func Healthy() cluster.State {
 	yes := true
-	s := cluster.State{Name: "lab", Reader: "pve1", Quorate: &yes, Votes: VotesOf("pve1", "pve2", "pve3")}
+	s := cluster.State{Name: "lab", SourceNode: "pve1", Quorate: &yes, Votes: VotesOf("pve1", "pve2", "pve3")}
 	s.HA = &pve.HA{Master: "pve1", Arming: pve.HAArmed, Services: []pve.HAService{{SID: "vm:100", Known: true, State: "started", Node: "pve1", Running: true, Requested: "started"}}}
 	s.Ceph = &cluster.Ceph{Node: "pve1", Health: "HEALTH_OK", Monitors: 3, PGs: 32, Needed: map[string]bool{}}
 	s.Ceph.Pools = []pve.Pool{{Name: "rbd", Size: 3, MinSize: 2}}

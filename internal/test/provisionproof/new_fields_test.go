@@ -70,7 +70,7 @@ func scrapeOf(t *testing.T, w *World, api *pve.Client) map[string]bool {
 	offers := pve.ReadOffers(t.Context(), api, config.Questions(w.Spec.NodeNames()))
 	must(t, offers.Unread)
 
-	facts := collector.NewPVEFacts(api, nil)
+	facts := collector.NewCachedAnswers(api, nil)
 	facts.Refresh(t.Context(), time.Now)
 	sources := collector.Sources{
 		PVE: &collector.PVESource{API: api, Facts: facts},

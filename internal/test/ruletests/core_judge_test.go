@@ -47,8 +47,8 @@ func (e caseExporter) parse(t *testing.T) (all []caseSeries) {
 }
 
 // scrapeAt returns the series that have a sample at a step.
-func scrapeAt(all []caseSeries, step int) collector.Facts {
-	f := collector.Facts{}
+func scrapeAt(all []caseSeries, step int) collector.MetricSet {
+	f := collector.MetricSet{}
 	for _, s := range all {
 		if step >= len(s.samples) || s.samples[step].Omitted || math.IsNaN(s.samples[step].Value) {
 			continue
@@ -62,8 +62,8 @@ func scrapeAt(all []caseSeries, step int) collector.Facts {
 }
 
 // trackedTags returns what the fault tracker would know about the tags of the guests in a scrape.
-func trackedTags(f collector.Facts) *tracker.Facts {
-	var tracked tracker.Facts
+func trackedTags(f collector.MetricSet) *tracker.TrackerResult {
+	var tracked tracker.TrackerResult
 	for g := range f.Each("pve_guest_info") {
 		id, _ := pve.ParseGuestID(g.Label("id")) // a case with a wrong ID fails by its alerts
 		tracked.Off = append(tracked.Off, tracker.OffGuest{ID: id, NoAlert: cluster.HasNoAlertTag(pve.Guest{Tags: g.Label("tags")})})
@@ -76,14 +76,14 @@ func trackedTags(f collector.Facts) *tracker.Facts {
 func (e caseExporter) addJudgements(t *testing.T, settings normal.Settings) {
 	t.Helper()
 	all := e.parse(t)
-	judge := collector.NewJudge(time.Unix(-3600, 0))
+	judge := collector.NewCoreMetrics(time.Unix(-3600, 0))
 	owners := &collector.Owners{}
 	judged := map[string][]string{}
 	for step := range coreSamples + 1 {
 		now := time.Unix(0, 0).Add(time.Duration(step) * coreStep)
 		f := scrapeAt(all, step)
 		if f.Is("up", 0) {
-			judge = collector.NewJudge(now)
+			judge = collector.NewCoreMetrics(now)
 			owners = &collector.Owners{}
 		}
 		if delete(f, "up"); len(f) == 0 {

@@ -37,7 +37,7 @@ func TestEachJobHasOnePlace(t *testing.T) {
 		private string   // matches a phrase of a private way
 		places  []string // folders that may have it
 	}{
-		{"the package pager/client", `^"/api/v[12]/|^api\.NewClient\(\)$`, []string{"internal/pager/client"}},
+		{"the package prom", `^"/api/v[12]/|^api\.NewClient\(\)$`, []string{"internal/prom"}},
 		{"promtext.Parse", `^expfmt\.NewTextParser\(\)$`, []string{"internal/text/promtext"}},
 		{"text/atomicfile", `^(os|syscall|unix)\.Rename(at2?)?\(\)$`, []string{"internal/text/atomicfile"}},
 		{"operation.NewCluster", `^operation\.Cluster\{\}$`, nil},

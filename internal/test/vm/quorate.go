@@ -63,11 +63,11 @@ func (m *Machine) scrape(t testing.TB, collectors ...string) string {
 }
 
 // Metrics scrapes the named collectors, or all.
-func (m *Machine) Metrics(t testing.TB, collectors ...string) collector.Facts {
+func (m *Machine) Metrics(t testing.TB, collectors ...string) collector.MetricSet {
 	t.Helper()
 	families, err := promtext.Parse(m.scrape(t, collectors...))
 	check(t, err)
-	return collector.Facts(families)
+	return collector.MetricSet(families)
 }
 
 // WaitMetrics waits for one scrape with all samples, such as `quorate_disk_state{state="ok"} 1`. A sample may leave out labels and the

@@ -6,4 +6,6 @@
 //
 // A metric needs no constant if only the package collector reads it, by the Name of its Family. Dashboards and queries that combine
 // several metrics spell the names out, so that they read as PromQL.
+//
+// [Names] say under which jobs and prefix a Prometheus stores these metrics, and rewrite a query for them.
 package metricname

@@ -6,30 +6,30 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/bundle/ammerge"
-	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 const noHeartbeat = "none"
 
 // CheckFlags returns an error if the values of --notify and --heartbeat are not addresses that Alertmanager can send to.
-func CheckFlags(notify []string, heartbeat string) error {
-	_, err := parseFlags(notify, heartbeat)
+func CheckFlags(entries []string, heartbeat string) error {
+	_, err := parseFlags(entries, heartbeat)
 	return err
 }
 
-func parseFlags(notify []string, heartbeat string) ([]relay.Address, error) {
+func parseFlags(entries []string, heartbeat string) ([]notify.Address, error) {
 	if heartbeat == noHeartbeat {
 		heartbeat = ""
 	}
-	all, err := relay.Addresses(notify, heartbeat, textfile.ReadText)
+	all, err := notify.Addresses(entries, heartbeat, textfile.ReadText)
 	if err != nil {
 		return nil, err
 	}
 	return all, ammerge.CheckAddresses(all)
 }
 
-func isForMessages(a relay.Address) bool { return !a.IsHeartbeat() }
+func isForMessages(a notify.Address) bool { return !a.IsHeartbeat() }
 
 // chooseAddresses replaces the stored addresses for messages, or the stored heartbeat, if the flags have new ones.
 func (s *Stack) chooseAddresses() error {
@@ -42,8 +42,8 @@ func (s *Stack) chooseAddresses() error {
 	if slices.ContainsFunc(given, isForMessages) {
 		all = slices.DeleteFunc(all, isForMessages)
 	}
-	if slices.ContainsFunc(given, relay.Address.IsHeartbeat) || s.settings.Heartbeat == noHeartbeat {
-		all = slices.DeleteFunc(all, relay.Address.IsHeartbeat)
+	if slices.ContainsFunc(given, notify.Address.IsHeartbeat) || s.settings.Heartbeat == noHeartbeat {
+		all = slices.DeleteFunc(all, notify.Address.IsHeartbeat)
 	}
 
 	var messages, heartbeats []string
@@ -63,7 +63,7 @@ func (s *Stack) chooseAddresses() error {
 }
 
 // redact keeps the secrets of an address out of errors.
-func (s *Stack) redact(a relay.Address) {
+func (s *Stack) redact(a notify.Address) {
 	u, err := url.Parse(a.URL)
 	if s.settings.Redact == nil || err != nil || u.Scheme == "" {
 		return
@@ -77,14 +77,14 @@ func (s *Stack) redact(a relay.Address) {
 	s.settings.Redact.Add(secret)
 }
 
-func (s *Stack) addresses() []relay.Address {
-	return relay.ParseInstalled(strings.Join(s.want.Addresses, "\n"))
+func (s *Stack) addresses() []notify.Address {
+	return notify.ParseInstalled(strings.Join(s.want.Addresses, "\n"))
 }
 
 // lostAddresses returns the stored addresses for messages that the run replaces.
-func (s *Stack) lostAddresses() (lost []relay.Address) {
+func (s *Stack) lostAddresses() (lost []notify.Address) {
 	wanted := s.addresses()
-	for _, a := range relay.ParseInstalled(strings.Join(s.stored.Addresses, "\n")) {
+	for _, a := range notify.ParseInstalled(strings.Join(s.stored.Addresses, "\n")) {
 		if isForMessages(a) && !slices.ContainsFunc(wanted, a.Same) {
 			lost = append(lost, a)
 		}
@@ -93,7 +93,7 @@ func (s *Stack) lostAddresses() (lost []relay.Address) {
 }
 
 // kindsOf returns the services of the addresses, each once, as people call them.
-func kindsOf(all []relay.Address) (kinds []string) {
+func kindsOf(all []notify.Address) (kinds []string) {
 	for _, a := range all {
 		kind := a.Kind()
 		switch {
@@ -110,5 +110,5 @@ func kindsOf(all []relay.Address) (kinds []string) {
 }
 
 func (s *Stack) hasHeartbeat() bool {
-	return !s.isLast() && slices.ContainsFunc(s.addresses(), relay.Address.IsHeartbeat)
+	return !s.isLast() && slices.ContainsFunc(s.addresses(), notify.Address.IsHeartbeat)
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/wait"
@@ -90,7 +90,7 @@ func exportersWithoutHistory() string {
 
 // instances returns the sorted values of the label instance in the result of a query.
 func (s *Stack) instances(ctx context.Context, query string) (all []string, _ error) {
-	samples, err := client.Direct(s.prometheus.url, "").Query(ctx, "group by (instance) ("+query+")", time.Time{})
+	samples, err := prom.Direct(s.prometheus.url, "").Query(ctx, "group by (instance) ("+query+")", time.Time{})
 	for _, sample := range samples {
 		all = append(all, string(sample.Metric["instance"]))
 	}
@@ -103,7 +103,7 @@ func (s *Stack) awaitMetrics(ctx context.Context, report operation.Reporter) err
 	ctx, cancel := engine.UntilStop(ctx, s.settings.Stop)
 	defer cancel()
 	show := report.ShowWait("")
-	if err := s.awaitScrape(ctx, client.Direct(s.prometheus.url, ""), show); err != nil || !s.core.hasAlerts {
+	if err := s.awaitScrape(ctx, prom.Direct(s.prometheus.url, ""), show); err != nil || !s.core.hasAlerts {
 		return err
 	}
 

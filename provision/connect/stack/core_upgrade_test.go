@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -37,7 +37,7 @@ scrape_configs:
 	setVersion := func(v int32) {
 		version.Store(v)
 		poll.Until(t, "a scrape of that version", func() bool {
-			found, _ := client.Direct(d.address(prometheus), "").Query(t.Context(), fmt.Sprint("quorate_core_metrics_version == ", v), time.Time{})
+			found, _ := prom.Direct(d.address(prometheus), "").Query(t.Context(), fmt.Sprint("quorate_core_metrics_version == ", v), time.Time{})
 			return len(found) > 0
 		})
 	}

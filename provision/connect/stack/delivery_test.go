@@ -14,7 +14,7 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/mailserver"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -127,8 +127,8 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 	if len(tests) != 1 || !tests[0].IsSuppressed() {
 		t.Errorf("the end of the test alert will be a second message: %v", tests)
 	}
-	all := client.NewSilence{Selector: client.Selector{Labels: map[string]string{"cluster": "pve"}}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "guest", Comment: "quiet"}
-	if _, err := client.Direct("", "http://"+d.address(alertmanager)).AddSilence(t.Context(), all); !client.NeedsLogin(err) {
+	all := prom.NewSilence{Selector: prom.Selector{Labels: map[string]string{"cluster": "pve"}}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "guest", Comment: "quiet"}
+	if _, err := prom.Direct("", "http://"+d.address(alertmanager)).AddSilence(t.Context(), all); !prom.NeedsLogin(err) {
 		t.Fatalf("a user without the password adds a silence: %v", err)
 	}
 	d.wantSilenced(false, map[string]string{"alertname": "PagerTest", "cluster": "pve", "test": "1"})

@@ -16,9 +16,9 @@ import (
 
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -41,7 +41,7 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 	needsLogin := s.prometheus.url == "" || s.alertmanager.owner == theirs && s.alertmanager.url == ""
 	if s.prometheus.owner == elsewhere || lacksReceivers || needsLogin {
 		s.endSilences(ctx)
-		address := cmp.Or(client.WithoutLogin(s.prometheus.url), "https://USER:PASSWORD@HOST:PORT")
+		address := cmp.Or(prom.WithoutLogin(s.prometheus.url), "https://USER:PASSWORD@HOST:PORT")
 		_, err := fmt.Fprintf(out, "%sNo test message was sent. To send one, run `quorate check --prometheus %s --test-alert`.\n", text, address)
 		return err
 	}
@@ -84,7 +84,7 @@ func oncePerSubject(out io.Writer) func(line string) {
 
 // describe returns the lines about the targets, the test message and the problems of a report.
 func (s *Stack) describe(report check.Report) (text string, isProven bool) {
-	getsNoTest := func(a relay.Address) bool { return a.IsHeartbeat() || a.For == pager.DayReceiver }
+	getsNoTest := func(a notify.Address) bool { return a.IsHeartbeat() || a.For == pager.DayReceiver }
 	kinds := kindsOf(slices.DeleteFunc(s.addresses(), getsNoTest))
 
 	var passed, problems []check.Item
@@ -125,7 +125,7 @@ func (s *Stack) describe(report check.Report) (text string, isProven bool) {
 
 // awaitScrape returns when Prometheus has scraped the exporter of this run. Until then, the checks cannot tell that its target is one of
 // Quorate, and would pass for the other clusters alone.
-func (s *Stack) awaitScrape(ctx context.Context, p client.Pager, show func(string)) error {
+func (s *Stack) awaitScrape(ctx context.Context, p prom.Client, show func(string)) error {
 	ours := s.targetsOf(cluster{Port: s.settings.Port})
 	began := s.m.Clock.Now()
 	poll := wait.Poll{Clock: s.m.Clock, What: "Prometheus", Every: time.Second, Limit: startTime, Show: show}

@@ -11,8 +11,8 @@ import (
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
@@ -72,7 +72,7 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 			return nil, []engine.Change{machine.Note(file, "Grafana is not changed, because "+file+" sets it up for Quorate already")}, nil
 		}
 	}
-	if s.prometheus.url == "" || s.prometheus.url != client.WithoutLogin(s.prometheus.url) {
+	if s.prometheus.url == "" || s.prometheus.url != prom.WithoutLogin(s.prometheus.url) {
 		return nil, []engine.Change{machine.Note(grafanaUnit, "Grafana is not changed, because Prometheus needs a login: import dashboards/json")}, nil
 	}
 

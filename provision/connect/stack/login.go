@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
@@ -133,8 +133,8 @@ func (s *Stack) readLogin() (install.Login, error) {
 }
 
 // client returns a client for the Prometheus and the Alertmanager at these URLs, which logs in to our Alertmanager.
-func (s *Stack) client(prometheus, alertmanager string) client.Pager {
-	p := client.Direct(prometheus, alertmanager)
+func (s *Stack) client(prometheus, alertmanager string) prom.Client {
+	p := prom.Direct(prometheus, alertmanager)
 	if s.alertmanager.hasOurLogin() {
 		address := strings.Replace(s.alertmanager.address, "localhost:", "127.0.0.1:", 1)
 		p.PasswordFiles = map[string]string{address: s.m.Path(pager.ConnectPasswordFile)}

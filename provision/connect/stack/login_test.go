@@ -14,15 +14,15 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/machine"
 )
 
 // asRoot returns a client that can read the password of Alertmanager.
-func (d *debian) asRoot() client.Pager {
-	p := client.Direct("", "http://"+d.address(alertmanager))
+func (d *debian) asRoot() prom.Client {
+	p := prom.Direct("", "http://"+d.address(alertmanager))
 	p.PasswordFiles = map[string]string{d.address(alertmanager): d.Path(pager.ConnectPasswordFile)}
 	return p
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -27,7 +27,7 @@ func (s *Stack) chooseRules(ctx context.Context) error {
 	}
 	if s.prometheus.owner == theirs && s.prometheus.url != "" {
 		var err error
-		if s.running, err = bundle.QueryOthers(ctx, client.Direct(s.prometheus.url, "")); err != nil {
+		if s.running, err = bundle.QueryOthers(ctx, prom.Direct(s.prometheus.url, "")); err != nil {
 			s.m.Log.Debug("only the configuration shows the other exporters, because Prometheus does not answer", "err", err)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // A program describes Prometheus or Alertmanager.
@@ -107,9 +107,9 @@ func (s *Stack) checkIsPrometheus(ctx context.Context) error {
 	if s.settings.Remove {
 		return nil
 	}
-	_, err := client.Direct(s.prometheus.url, "").Query(ctx, "vector(1)", time.Time{})
+	_, err := prom.Direct(s.prometheus.url, "").Query(ctx, "vector(1)", time.Time{})
 	switch {
-	case client.NeedsLogin(err):
+	case prom.NeedsLogin(err):
 		s.prometheus.url = ""
 	case err != nil:
 		return fmt.Errorf("port %d of this machine is in use, and does not answer as Prometheus does: stop that program, "+

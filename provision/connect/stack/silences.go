@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -20,9 +20,9 @@ import (
 const afterlife = 11 * time.Minute
 
 // silence adds a silence for the afterlife of some alerts. An error must not stop a run, because it costs only a needless message.
-func (s *Stack) silence(ctx context.Context, alerts client.Selector, comment string) {
+func (s *Stack) silence(ctx context.Context, alerts prom.Selector, comment string) {
 	now := s.m.Clock.Now()
-	_, err := s.client("", s.alertmanager.url).AddSilence(ctx, client.NewSilence{
+	_, err := s.client("", s.alertmanager.url).AddSilence(ctx, prom.NewSilence{
 		Selector: alerts,
 		Begins:   now,
 		Ends:     now.Add(afterlife),
@@ -39,7 +39,7 @@ func (s *Stack) planEndOfHeartbeat(old []byte) []engine.Change {
 	if s.hasHeartbeat() || s.alertmanager.url == "" || !bytes.Contains(yamledit.Blocks(old), []byte(ammerge.HeartbeatReceiver)) {
 		return nil
 	}
-	heartbeat := client.Selector{Alert: pager.HeartbeatAlert, Labels: map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender}}
+	heartbeat := prom.Selector{Alert: pager.HeartbeatAlert, Labels: map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender}}
 	return []engine.Change{machine.Change("heartbeat", "silence the last heartbeat", func(ctx context.Context) error {
 		s.silence(ctx, heartbeat, "The heartbeat was removed.")
 		return nil
@@ -55,7 +55,7 @@ func (s *Stack) planEndOfAlerts() []engine.Change {
 		return []engine.Change{machine.Note("alerts", "Alertmanager can send the last alerts of "+s.settings.Cluster+" once more")}
 	}
 	removed := s.stored.Clusters[s.stored.index(s.settings)]
-	linked := client.Selector{Labels: map[string]string{bundle.PageLabel: removed.PageURL}}
+	linked := prom.Selector{Labels: map[string]string{bundle.PageLabel: removed.PageURL}}
 	return []engine.Change{machine.Change("alerts", "silence the last alerts of "+removed.Name, func(ctx context.Context) error {
 		s.silence(ctx, linked, "The cluster "+removed.Name+" was removed.")
 		return nil
@@ -100,7 +100,7 @@ func (s *Stack) silenceSentTests(ctx context.Context) {
 	for _, test := range tests {
 		if !test.IsSuppressed() && slices.Equal(test.ReceiverNames(), []string{ammerge.CriticalReceiver}) {
 			// The label is unique, so that the next test is sent.
-			only := client.Selector{Alert: pager.TestAlert, Labels: map[string]string{"test": test.Labels["test"]}}
+			only := prom.Selector{Alert: pager.TestAlert, Labels: map[string]string{"test": test.Labels["test"]}}
 			s.silence(ctx, only, "The test message was sent.")
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/stack"
 )
@@ -19,7 +19,7 @@ func (d *debian) wantSilenced(want bool, labels map[string]string) {
 	d.t.Helper()
 	p := d.asRoot()
 	testkit.Poll{Every: 200 * time.Millisecond, Limit: 20 * time.Second}.Eventually(d.t, func() error {
-		if err := p.SendAlert(d.t.Context(), client.NewAlert{Labels: labels}); err != nil {
+		if err := p.SendAlert(d.t.Context(), prom.NewAlert{Labels: labels}); err != nil {
 			return err
 		}
 		all, err := p.Alerts(d.t.Context())

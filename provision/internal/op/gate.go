@@ -16,22 +16,22 @@ import (
 // Gate returns the gate of apply. It judges the way of each change by the live cluster, with the checks of the operations. It judges their
 // result by comparing the cluster after them with the live one.
 func Gate(e *Env) engine.Gate {
-	return func(ctx context.Context, q engine.Question) (engine.Judgement, error) {
+	return func(ctx context.Context, q engine.Question) (engine.GateResult, error) {
 		g := &gate{Op: &Op{Env: e, Ctx: ctx}, Question: q, isNew: map[string]bool{}}
 		g.checks = g.Operation()
 		if err := g.unlessUnreadAccepted(g.read()); err != nil {
-			return engine.Judgement{}, err
+			return engine.GateResult{}, err
 		}
 
-		verdicts := make([]engine.Verdict, len(q.Changes))
+		verdicts := make([]engine.Decision, len(q.Changes))
 		for i, c := range q.Changes {
 			if err := g.judgeWay(c, &verdicts[i]); err != nil {
-				return engine.Judgement{}, err
+				return engine.GateResult{}, err
 			}
 		}
-		results := make([]engine.Verdict, len(q.Changes))
+		results := make([]engine.Decision, len(q.Changes))
 		if err := g.judgeResult(results); err != nil {
-			return engine.Judgement{}, err
+			return engine.GateResult{}, err
 		}
 
 		for i, c := range q.Changes {
@@ -42,7 +42,7 @@ func Gate(e *Env) engine.Gate {
 			v.Temporary = len(result) == 0 && !slices.ContainsFunc(way, isLasting)
 			g.debug("judged a change", "step", c.Step, "node", c.Node, "path", c.Path, "impacts", len(v.Impacts), "refusal", v.Refusal.String())
 		}
-		return engine.Judgement{InUse: g.inUse, Verdicts: verdicts}, nil
+		return engine.GateResult{InUse: g.inUse, Decisions: verdicts}, nil
 	}
 }
 
@@ -115,8 +115,8 @@ func (g *gate) running() []pve.Guest {
 }
 
 // judgeWay adds to v what a change does while it is made, and the reasons against that. Each function looks at its own part of the effect.
-func (g *gate) judgeWay(c engine.Change, v *engine.Verdict) error {
-	for _, judge := range []func(engine.Change, *engine.Verdict) error{
+func (g *gate) judgeWay(c engine.Change, v *engine.Decision) error {
+	for _, judge := range []func(engine.Change, *engine.Decision) error{
 		g.judgeCutOff, g.judgeCeph, g.judgeClasses, g.judgeCards, g.judgeDiskSize,
 	} {
 		if err := g.unlessUnreadAccepted(judge(c, v)); err != nil {
@@ -127,7 +127,7 @@ func (g *gate) judgeWay(c engine.Change, v *engine.Verdict) error {
 }
 
 // judgeCutOff asks whether the cluster can lose a node, as maintenance does. The guests of the node stay on it.
-func (g *gate) judgeCutOff(c engine.Change, v *engine.Verdict) error {
+func (g *gate) judgeCutOff(c engine.Change, v *engine.Decision) error {
 	s, node := g.state, c.Node
 	if _, isMember := s.Node(node); !c.Effect.CutsOff || !g.inUse || !isMember {
 		return nil

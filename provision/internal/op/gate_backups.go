@@ -109,7 +109,7 @@ type backupComparison struct {
 	pools    map[int]pve.Text        // the resource pool of each guest, by VMID
 	defaults map[string]pve.Settings // by node
 	hasMoved map[string]bool         // the guests that an earlier step of the run moves, by SID
-	ended    map[*engine.Verdict]map[int]bool
+	ended    map[*engine.Decision]map[int]bool
 
 	now       time.Time // in the time zone of the cluster; zero until it is needed
 	histories map[string]pve.BackupHistory
@@ -124,7 +124,7 @@ func (c *comparison) compareBackups() error {
 		return nil
 	}
 	b := &backupComparison{
-		comparison: c, pools: map[int]pve.Text{}, hasMoved: map[string]bool{}, ended: map[*engine.Verdict]map[int]bool{},
+		comparison: c, pools: map[int]pve.Text{}, hasMoved: map[string]bool{}, ended: map[*engine.Decision]map[int]bool{},
 		histories: map[string]pve.BackupHistory{}, stored: map[storageOnNode]listedBackups{},
 	}
 	b.unread = cmp.Or(b.readPools(), b.readDefaults())
@@ -216,7 +216,7 @@ func (b *backupComparison) runsOf(guest pve.Guest, jobs []*scheduledJob, ha haCo
 }
 
 // verdictOfRuns returns the verdict of the change that alters some runs of a guest.
-func (b *backupComparison) verdictOfRuns(p guestPair, runs ...backupRun) *engine.Verdict {
+func (b *backupComparison) verdictOfRuns(p guestPair, runs ...backupRun) *engine.Decision {
 	var causes []cause
 	for _, r := range runs {
 		causes = append(causes, cause{jobSettings, r.ID})

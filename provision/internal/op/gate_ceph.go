@@ -21,7 +21,7 @@ const (
 )
 
 // judgeCeph judges a change that moves data, or after which a pool needs more copies.
-func (g *gate) judgeCeph(c engine.Change, v *engine.Verdict) error {
+func (g *gate) judgeCeph(c engine.Change, v *engine.Decision) error {
 	e := c.Effect
 	if e.NeedsCleanCeph && g.inUse {
 		if err := g.state.Unread[cluster.PartCeph]; err != nil {
@@ -56,7 +56,7 @@ func (g *gate) uncleanReasons() operation.Reasons {
 }
 
 // judgeMinSize refuses a higher min_size while placement groups can have fewer copies. They would become inactive at once.
-func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Verdict) error {
+func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Decision) error {
 	ceph := g.state.Ceph
 	switch {
 	case p.MinSize > p.Now.Size:
@@ -73,7 +73,7 @@ func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Verdict) error {
 
 // judgeLayout refuses a change after which the rule of a pool finds no place for a copy, or the OSDs have no room. Ceph accepts such a
 // change, and can even report HEALTH_OK while no write ends.
-func (g *gate) judgeLayout(c engine.Change, v *engine.Verdict, edit func(crush.Layout) crush.Layout) error {
+func (g *gate) judgeLayout(c engine.Change, v *engine.Decision, edit func(crush.Layout) crush.Layout) error {
 	if g.followsNewOSDs(c) {
 		g.debug("the places and the room in Ceph are checked when the new OSDs exist", "path", c.Path)
 		return nil
@@ -116,7 +116,7 @@ func (g *gate) followsNewOSDs(c engine.Change) bool {
 }
 
 // readLayout reads the OSDs and the rules of Ceph, unless that was done before. A failure is a temporary refusal.
-func (g *gate) readLayout(v *engine.Verdict) (isRead bool, err error) {
+func (g *gate) readLayout(v *engine.Decision) (isRead bool, err error) {
 	if ceph := g.state.Ceph; ceph.Layout == nil {
 		if err := g.checks.ReadLayout(g.Ctx, ceph); err != nil {
 			v.Refusal.Add(cluster.NotRead, "%v; try again in a minute", err) // a new OSD reports its size after some seconds
@@ -146,7 +146,7 @@ func placesAdvice(c engine.Change, p crush.Part) string {
 }
 
 // addHanging names the running guests that have a disk in a pool.
-func (g *gate) addHanging(pool string, v *engine.Verdict) error {
+func (g *gate) addHanging(pool string, v *engine.Decision) error {
 	users, err := g.cephUsers(func(s pve.Storage) bool { return s.Pool == pool || s.DataPool == pool })
 	for _, guest := range users {
 		v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang, because it has a disk in pool %s", pool))

@@ -15,7 +15,7 @@ const otherDeviceClass cluster.Code = "OtherDeviceClass"
 
 // judgeClasses refuses an OSD that would get data of a pool which is on other classes of devices, unless the plan gives the pool its class.
 // A pool with Ceph's default rule spreads over all OSDs by their sizes, so a few large hard disks get most of it.
-func (g *gate) judgeClasses(c engine.Change, v *engine.Verdict) error {
+func (g *gate) judgeClasses(c engine.Change, v *engine.Decision) error {
 	osd := c.Effect.OSD
 	if osd == nil || !g.inUse {
 		return nil

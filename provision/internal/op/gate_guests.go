@@ -132,7 +132,7 @@ func (c *comparison) refuseStart(guest pve.Guest, issue forecast.Issue) {
 	}
 }
 
-func hasReason(v *engine.Verdict, code cluster.Code) bool {
+func hasReason(v *engine.Decision, code cluster.Code) bool {
 	return slices.ContainsFunc(v.Refusal, func(r operation.Reason) bool { return r.Code == code })
 }
 
@@ -246,7 +246,7 @@ func (c *comparison) compareMemory(pairs []guestPair) {
 // compareFailovers names the HA guests that are less likely to start after the loss of their node. It refuses that, unless the file asks
 // for it with the state ignored or a restricted group.
 func (c *comparison) compareFailovers(pairs []guestPair) (unread error) {
-	var short []*engine.Verdict // for the guests that lack only memory
+	var short []*engine.Decision // for the guests that lack only memory
 	moreShort := 0
 	for _, p := range pairs {
 		guest := p.after

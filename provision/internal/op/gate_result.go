@@ -19,9 +19,9 @@ const needsTimeout = time.Minute
 // worse to the change that causes it.
 type comparison struct {
 	*gate
-	changes  []engine.Change  // those of the question, and then the confirmed ones that follow
-	verdicts []engine.Verdict // for the changes of the question
-	causes   map[cause]int    // indexes of changes
+	changes  []engine.Change   // those of the question, and then the confirmed ones that follow
+	verdicts []engine.Decision // for the changes of the question
+	causes   map[cause]int     // indexes of changes
 
 	live, planned configuration
 	before, after *forecast.Prospects
@@ -79,7 +79,7 @@ func changesNeeds(c engine.GuestChange) bool {
 
 // judgeResult compares the cluster after all changes with the live one. Backups are data, so they are also compared if the cluster is not
 // in use.
-func (g *gate) judgeResult(verdicts []engine.Verdict) error {
+func (g *gate) judgeResult(verdicts []engine.Decision) error {
 	asksGuests := g.inUse && slices.ContainsFunc(g.Changes, changesGuests)
 	asksBackups := len(g.state.Guests) > 0 && slices.ContainsFunc(g.Changes, changesBackups)
 	if !asksGuests && !asksBackups {
@@ -228,7 +228,7 @@ func (c *comparison) noteCause(change int, kind causeKind, name string) {
 
 // verdictFor returns the verdict of the first of the causes that a change of the question edits. If only later changes edit them, it
 // returns a verdict that is not used, because the gate is asked again before these.
-func (c *comparison) verdictFor(causes ...cause) *engine.Verdict {
+func (c *comparison) verdictFor(causes ...cause) *engine.Decision {
 	isLater := false
 	for _, candidate := range causes {
 		i, isEdited := c.causes[candidate]
@@ -238,13 +238,13 @@ func (c *comparison) verdictFor(causes ...cause) *engine.Verdict {
 		isLater = isLater || isEdited
 	}
 	if isLater {
-		return &engine.Verdict{}
+		return &engine.Decision{}
 	}
 	return &c.verdicts[c.causes[cause{kind: anyChange}]]
 }
 
 // name adds an impact to a verdict. Nothing can harm a guest that the run creates, so such a guest is not named.
-func (c *comparison) name(v *engine.Verdict, kind engine.ImpactKind, guest pve.Guest, format string, args ...any) {
+func (c *comparison) name(v *engine.Decision, kind engine.ImpactKind, guest pve.Guest, format string, args ...any) {
 	if !c.isNew[guest.SID()] {
 		v.Impacts = append(v.Impacts, impact(kind, guest, format, args...))
 	}

@@ -42,7 +42,7 @@ func (b *backupComparison) compareHistories(p guestPair, before, after backupRun
 	}
 }
 
-func (b *backupComparison) refuseDeletion(v *engine.Verdict) {
+func (b *backupComparison) refuseDeletion(v *engine.Decision) {
 	if !hasReason(v, backupsWouldBeDeleted) {
 		v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
 			"it keeps fewer backups than today; correct prune: in the file, where daily: keeps its days with any schedule")...)

@@ -7,7 +7,7 @@ import (
 )
 
 // judgeCards names a running VM whose network cards change, which Proxmox VE does at once.
-func (g *gate) judgeCards(c engine.Change, v *engine.Verdict) error {
+func (g *gate) judgeCards(c engine.Change, v *engine.Decision) error {
 	vm := c.Effect.Guest
 	if vm == nil || vm.Now.Rest == nil {
 		return nil
@@ -22,7 +22,7 @@ func (g *gate) judgeCards(c engine.Change, v *engine.Verdict) error {
 }
 
 // judgeDiskSize refuses to make a disk larger than its whole storage. Thin storages allow that, and a disk cannot shrink again.
-func (g *gate) judgeDiskSize(c engine.Change, v *engine.Verdict) error {
+func (g *gate) judgeDiskSize(c engine.Change, v *engine.Decision) error {
 	disk := c.Effect.Disk
 	if disk == nil || !g.inUse {
 		return nil

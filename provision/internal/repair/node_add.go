@@ -134,7 +134,7 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 	}
 
 	// If a removal of this node was interrupted, take over the guests that it has not finished.
-	removal, err := readRecord[nodeRecord](o, v.state.Reader, "remove-"+a.node)
+	removal, err := readRecord[nodeRecord](o, v.state.SourceNode, "remove-"+a.node)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (a *NodeAddition) planBegin(o *op.Op, v nodeView) ([]engine.Change, error) 
 func (a *NodeAddition) guestsToStart(o *op.Op, v nodeView) ([]int, error) {
 	start := v.Start
 	for _, g := range v.guests(a.node) {
-		s, err := readStranded(o, v.state.Reader, g)
+		s, err := readStranded(o, v.state.SourceNode, g)
 		a.adviseAboutCopy(g, s)
 		isHAGuest := v.state.UnderHA(g) || v.Suspended[g.SID()] != ""
 		switch {
@@ -201,7 +201,7 @@ func (a *NodeAddition) planOldKeys(o *op.Op, v nodeView) ([]engine.Change, error
 		if v.listed {
 			return errors.New("the old installation is still a member")
 		}
-		if err := o.Run(v.state.Reader, nodes.RemoveFile(dir+"/pve-ssl.key", dir+"/pve-ssl.pem", dir+"/ssh_known_hosts")); err != nil {
+		if err := o.Run(v.state.SourceNode, nodes.RemoveFile(dir+"/pve-ssl.key", dir+"/pve-ssl.pem", dir+"/ssh_known_hosts")); err != nil {
 			return err
 		}
 		return a.editRecord(o, func(r *nodeRecord) { r.OldSystem = false })

@@ -40,7 +40,7 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 		return "", err
 	}
 
-	member := v.state.Reader
+	member := v.state.SourceNode
 	if len(recipients) > 0 {
 		files, err = encrypted(files, recipients)
 	} else {
@@ -65,7 +65,7 @@ func saveConfiguration(o *op.Op, node string, v nodeView) (string, error) {
 
 // readConfiguration returns an archive of /etc/pve and the maps of Ceph, by the names of their files.
 func readConfiguration(o *op.Op, v nodeView) (map[string][]byte, error) {
-	archive, err := o.Output(v.state.Reader, nodes.PackClusterFiles())
+	archive, err := o.Output(v.state.SourceNode, nodes.PackClusterFiles())
 	if err != nil && !nodes.ExitedWith(err, 1) { // tar exits with 1 if a file has changed while it was read
 		return nil, err
 	}

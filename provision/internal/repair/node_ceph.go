@@ -224,7 +224,7 @@ func (d *departure) planDaemonRemoval(o *op.Op, v nodeView) ([]engine.Change, er
 		return changes, nil
 	}
 	without := func(text string) string { return cephconf.Without(text, sections, v.Addresses) }
-	conf, err := planSharedFile(o, v.state.Reader, cephop.ConfPath, "remove "+d.node+" from ceph.conf", without)
+	conf, err := planSharedFile(o, v.state.SourceNode, cephop.ConfPath, "remove "+d.node+" from ceph.conf", without)
 	return append(changes, conf...), err
 }
 

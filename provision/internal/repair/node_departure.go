@@ -93,7 +93,7 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 		}
 	}
 
-	record, err := readRecord[nodeRecord](o, v.state.Reader, d.recordName)
+	record, err := readRecord[nodeRecord](o, v.state.SourceNode, d.recordName)
 	if err != nil {
 		return v, err
 	}
@@ -123,7 +123,7 @@ func (d *departure) read(o *op.Op) (v nodeView, err error) {
 func (d *departure) makeRecord(o *op.Op, v nodeView) (r nodeRecord, err error) {
 	r.Daemons = v.ceph.own
 	r.Counts = v.ceph.counts()
-	m, err := o.ClusterAt(v.state.Reader)
+	m, err := o.ClusterAt(v.state.SourceNode)
 	if err != nil {
 		return r, err
 	}
@@ -209,14 +209,14 @@ func (d *departure) signsOfLife(o *op.Op, v nodeView) ([]string, error) {
 // probingNodes returns the nodes from which the addresses of a dead node are tried. The first is the node that the state was read from. If
 // it has no OSDs, a node with OSDs is added, because only such a node is sure to be in both networks of Ceph.
 func (v nodeView) probingNodes() []string {
-	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
+	if !slices.Contains(v.ceph.osdHosts, v.state.SourceNode) {
 		for _, node := range v.others {
 			if slices.Contains(v.ceph.osdHosts, node) {
-				return []string{v.state.Reader, node}
+				return []string{v.state.SourceNode, node}
 			}
 		}
 	}
-	return []string{v.state.Reader}
+	return []string{v.state.SourceNode}
 }
 
 // AnswerAt tries an address from a node, and returns how it answers: "a ping", "on port 22" or "on port 8006". It returns "" if there is no
@@ -316,13 +316,13 @@ func (d *departure) planMembership(o *op.Op, v nodeView) ([]engine.Change, error
 				return err
 			}
 
-			ring, err := op.From(o, v.state.Reader, pve.ReadRing)
+			ring, err := op.From(o, v.state.SourceNode, pve.ReadRing)
 			if err != nil {
 				return err
 			}
 			// If corosync.conf no longer has the node, an interrupted run has deleted it, and a second request would fail.
 			if ring[d.node].Name != "" {
-				if err := o.Send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
+				if err := o.Send(v.state.SourceNode, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
 					return err
 				}
 			}
@@ -350,7 +350,7 @@ func (d *departure) waitUntilUnlisted(o *op.Op, members []string) error {
 // planQDeviceRemoval plans to remove the quorum device; why is the note for the plan. Proxmox VE refuses the removal while a member is
 // offline, so this step must come after the dead node has been removed from the members.
 func (d *departure) planQDeviceRemoval(o *op.Op, v nodeView, why string) ([]engine.Change, error) {
-	host, err := build.QDeviceHost(o, v.state.Reader)
+	host, err := build.QDeviceHost(o, v.state.SourceNode)
 	if err != nil || host == "" {
 		return nil, err
 	}
@@ -361,8 +361,8 @@ func (d *departure) planQDeviceRemoval(o *op.Op, v nodeView, why string) ([]engi
 	return []engine.Change{{
 		Text: "remove the quorum device " + host, Path: "qdevice", From: host, To: "none", Action: engine.Update, Risk: engine.Low, Note: why,
 		Do: o.Do(func(o *op.Op) error {
-			err := o.Run(v.state.Reader, nodes.Change("pvecm", "qdevice", "remove"))
-			return op.Advise(err, v.state.Reader, "if /etc/pve/corosync.conf no longer has the device, run "+
+			err := o.Run(v.state.SourceNode, nodes.Change("pvecm", "qdevice", "remove"))
+			return op.Advise(err, v.state.SourceNode, "if /etc/pve/corosync.conf no longer has the device, run "+
 				"`systemctl disable --now corosync-qdevice` and `rm -rf /etc/corosync/qdevice` on each member, then `corosync-cfgtool -R`")
 		}),
 	}}, nil

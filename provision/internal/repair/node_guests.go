@@ -63,7 +63,7 @@ func keepsMigrationLock(o *op.Op, s cluster.State, g pve.Guest) (bool, error) {
 		return false, nil
 	}
 
-	tasks, err := pve.RunningTasks(o.Ctx, o.Nodes.API(s.Reader), g.Node)
+	tasks, err := pve.RunningTasks(o.Ctx, o.Nodes.API(s.SourceNode), g.Node)
 	migrates := func(t pve.Task) bool { return operation.IsMigration(t) && string(t.ID) == strconv.Itoa(g.VMID) }
 	if err != nil || slices.ContainsFunc(tasks, migrates) {
 		return false, err
@@ -92,7 +92,7 @@ func (r *NodeRemoval) planMigration(o *op.Op, v nodeView, g pve.Guest) (engine.C
 		return op.Forbidden(c, operation.LockedText(g)), err
 	}
 
-	rules, err := migrate.ReadHARules(o.Ctx, o.Operation(), v.state.Reader)
+	rules, err := migrate.ReadHARules(o.Ctx, o.Operation(), v.state.SourceNode)
 	if err != nil {
 		return c, err
 	}
@@ -242,7 +242,7 @@ func (r *NodeRemoval) planRescue(o *op.Op, v nodeView, g pve.Guest) (engine.Chan
 	}
 
 	c := guestChange(g)
-	s, err := readStranded(o, v.state.Reader, g)
+	s, err := readStranded(o, v.state.SourceNode, g)
 	if err != nil {
 		return c, err
 	}
@@ -406,7 +406,7 @@ func (r *NodeRemoval) rescue(o *op.Op, g pve.Guest, s strandedGuest, replicas gu
 			return err
 		}
 	}
-	return o.Run(v.state.Reader, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
+	return o.Run(v.state.SourceNode, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
 }
 
 // waitForFailover waits until the node has no guests any more. On a dead node, the guests that are left are those that HA moves by itself.

@@ -93,7 +93,7 @@ func (d *departure) planHAResume(o *op.Op, v nodeView) ([]engine.Change, error) 
 			Text: "set the HA state of " + v.state.NamedGuest(sid) + " to " + string(state),
 			Path: "ha/" + sid, From: string(pve.HARequestIgnored), To: string(state), Action: engine.Update, Risk: engine.Low,
 			Do: o.Do(func(o *op.Op) error {
-				resources, err := op.From(o, v.state.Reader, pve.HAResources().ByName)
+				resources, err := op.From(o, v.state.SourceNode, pve.HAResources().ByName)
 				if err != nil {
 					return err
 				}

@@ -24,7 +24,7 @@ func (d *departure) maintenanceRecordName() string { return "maintenance-" + d.n
 
 // readMaintenance returns what a maintenance of the node has saved, or nil if there is no maintenance to end.
 func (d *departure) readMaintenance(o *op.Op, v nodeView) (*maintenanceRecord, error) {
-	return readRecord[maintenanceRecord](o, v.state.Reader, d.maintenanceRecordName())
+	return readRecord[maintenanceRecord](o, v.state.SourceNode, d.maintenanceRecordName())
 }
 
 // whyMaintenanceMustEnd returns a reason if guests wait for the end of the node's maintenance. The stopped guests of a dead node do not

@@ -82,7 +82,7 @@ func (a *NodeAddition) planQDevice(o *op.Op, v nodeView) ([]engine.Change, error
 	if !a.restoresQDevice(o, v) {
 		return nil, nil
 	}
-	host, err := build.QDeviceHost(o, v.state.Reader)
+	host, err := build.QDeviceHost(o, v.state.SourceNode)
 	if err != nil {
 		return nil, err
 	}

@@ -20,13 +20,13 @@ import (
 
 // planRules plans to remove the node from HA rules and groups. This must happen before its guests move, or HA would move them back.
 func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
-	major, _, err := o.PVERelease(v.state.Reader)
+	major, _, err := o.PVERelease(v.state.SourceNode)
 	if err != nil {
 		return nil, err
 	}
 
 	// Proxmox VE 9 answers with this error once it has converted the HA groups to rules. There are no groups then.
-	groups, err := op.From(o, v.state.Reader, pve.HAGroups().ByName)
+	groups, err := op.From(o, v.state.SourceNode, pve.HAGroups().ByName)
 	if err != nil && !pve.Says(err, "migrated to rules") {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (r *NodeRemoval) planRules(o *op.Op, v nodeView) ([]engine.Change, error) {
 	if major < 9 {
 		return changes, nil
 	}
-	rules, err := op.From(o, v.state.Reader, pve.HARules().ByName)
+	rules, err := op.From(o, v.state.SourceNode, pve.HARules().ByName)
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		rule := rules[name]
 		left, why := r.weightsWithout(v, rule.Nodes, rule.Strict.V || rule.Avoids())
@@ -91,14 +91,14 @@ func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) 
 // cannot log in any more. The host key is removed from known_hosts.
 func (d *departure) planKeys(o *op.Op, v nodeView) ([]engine.Change, error) {
 	const private = pve.DefaultFilesRoot + "/priv/"
-	keys, err := planSharedFile(o, v.state.Reader, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {
+	keys, err := planSharedFile(o, v.state.SourceNode, private+"authorized_keys", "remove the SSH key of root@"+d.node, func(text string) string {
 		return withoutLines(text, func(words []string) bool { return words[len(words)-1] == "root@"+d.node })
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	hosts, err := planSharedFile(o, v.state.Reader, private+"known_hosts", "remove the SSH host key of "+d.node, func(text string) string {
+	hosts, err := planSharedFile(o, v.state.SourceNode, private+"known_hosts", "remove the SSH host key of "+d.node, func(text string) string {
 		return v.withoutHostKeys(text, d.node)
 	})
 	return append(keys, hosts...), err
@@ -147,7 +147,7 @@ func nodeDir(node string) string { return pve.DefaultFilesRoot + "/nodes/" + nod
 // planDirectories plans to remove the node's directory in /etc/pve/nodes, which has its keys, and the lock of its HA agent.
 func (r *NodeRemoval) planDirectories(o *op.Op, v nodeView) ([]engine.Change, error) {
 	lock := pve.DefaultFilesRoot + "/priv/lock/ha_agent_" + r.Node + "_lock"
-	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock)
+	exist, err := nodes.PathsExist(o.Ctx, o.Nodes.Shell(v.state.SourceNode), nodeDir(r.Node), lock)
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (r *NodeRemoval) planDirectories(o *op.Op, v nodeView) ([]engine.Change, er
 			if _, err := r.checkEmpty(o); err != nil {
 				return err
 			}
-			return o.Run(v.state.Reader, nodes.RemoveClusterLock(lock))
+			return o.Run(v.state.SourceNode, nodes.RemoveClusterLock(lock))
 		}))
 	}
 	return changes, nil
@@ -196,13 +196,13 @@ func (r *NodeRemoval) removeDirectory(o *op.Op) error {
 	if v.listed {
 		return fmt.Errorf("%s is a member of the cluster again", r.Node)
 	}
-	return o.Run(v.state.Reader, nodes.RemoveTree(nodeDir(r.Node)))
+	return o.Run(v.state.SourceNode, nodes.RemoveTree(nodeDir(r.Node)))
 }
 
 // planStorages plans to remove the node from the node lists of storages. A storage or a backup job that is restricted to this node alone is
 // not changed: the user gets advice about it.
 func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error) {
-	storages, err := op.From(o, v.state.Reader, pve.Storages().ByName)
+	storages, err := op.From(o, v.state.SourceNode, pve.Storages().ByName)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (r *NodeRemoval) planStorages(o *op.Op, v nodeView) ([]engine.Change, error
 		changes = append(changes, op.Object(o.Env, pve.Storages(), c, id, storages, edit, nil)...)
 	}
 
-	jobs, err := op.From(o, v.state.Reader, pve.BackupJobs().List)
+	jobs, err := op.From(o, v.state.SourceNode, pve.BackupJobs().List)
 	for _, job := range jobs {
 		if job.Node == r.Node {
 			r.addAdvice("give the backup job " + job.ID + " another node: it runs only on " + r.Node + ", so its guests get no backup")

@@ -234,7 +234,7 @@ func (a *NodeAddition) adviseAboutLocalDisksAgain(o *op.Op, v nodeView) error {
 		if g.IsOn() {
 			continue
 		}
-		s, err := readStranded(o, v.state.Reader, g)
+		s, err := readStranded(o, v.state.SourceNode, g)
 		if err == nil && len(s.local) > 0 {
 			err = a.adviseAboutLocalDisks(o, v, g, s)
 		}

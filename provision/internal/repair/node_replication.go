@@ -17,7 +17,7 @@ import (
 // This file removes the replication jobs from and to a node that leaves.
 
 func replicationJobs(o *op.Op, v nodeView) ([]pve.ReplicationJob, error) {
-	jobs, err := op.Read[[]pve.ReplicationJob](o, v.state.Reader, "/cluster/replication")
+	jobs, err := op.Read[[]pve.ReplicationJob](o, v.state.SourceNode, "/cluster/replication")
 	slices.SortFunc(jobs, func(a, b pve.ReplicationJob) int { return strings.Compare(a.ID, b.ID) })
 	return jobs, err
 }
@@ -187,7 +187,7 @@ func (r *NodeRemoval) adviseAboutReplicas(o *op.Op) error {
 		if len(v.Replicated[g.VMID]) == 0 {
 			continue
 		}
-		s, err := readStranded(o, v.state.Reader, g)
+		s, err := readStranded(o, v.state.SourceNode, g)
 		if err != nil {
 			return err
 		}

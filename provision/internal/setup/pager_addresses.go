@@ -5,26 +5,26 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/provision/internal/op"
 )
 
 // pagerAddresses returns where the pagers send messages and heartbeats. The two are independent: if the flags or the cluster file give
 // addresses for one, these replace its installed addresses. Otherwise the installed ones stay.
-func pagerAddresses(o *op.Op) ([]relay.Address, error) {
+func pagerAddresses(o *op.Op) ([]notify.Address, error) {
 	p := o.Want().Monitoring.Pager
-	endsHeartbeat := p.Heartbeat == relay.NoHeartbeat
+	endsHeartbeat := p.Heartbeat == notify.NoHeartbeat
 	if endsHeartbeat {
 		p.Heartbeat = ""
 	}
-	given, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
+	given, err := notify.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
 	if err != nil {
 		return nil, fmt.Errorf("addresses for alerts: %w", err)
 	}
 	hasMessages := slices.ContainsFunc(given, getsMessages)
-	hasHeartbeat := slices.ContainsFunc(given, relay.Address.IsHeartbeat)
+	hasHeartbeat := slices.ContainsFunc(given, notify.Address.IsHeartbeat)
 	if endsHeartbeat && hasHeartbeat {
 		return nil, errors.New("the heartbeat is set to none, but a file with addresses has one: remove its line that begins with heartbeat")
 	}
@@ -33,14 +33,14 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 	if err != nil {
 		return nil, err
 	}
-	var messages, heartbeats []relay.Address
+	var messages, heartbeats []notify.Address
 	if !hasMessages {
 		if messages, err = commonAddresses(installed, getsMessages); err != nil {
 			return nil, op.Advise(err, "", "run `quorate pager install` with --notify for each address that you want to keep")
 		}
 	}
 	if !hasHeartbeat && !endsHeartbeat {
-		if heartbeats, err = commonAddresses(installed, relay.Address.IsHeartbeat); err != nil {
+		if heartbeats, err = commonAddresses(installed, notify.Address.IsHeartbeat); err != nil {
 			return nil, op.Advise(err, "", "run `quorate pager install` with --heartbeat for the URL that you want to keep")
 		}
 	}
@@ -55,12 +55,12 @@ func pagerAddresses(o *op.Op) ([]relay.Address, error) {
 	return all, nil
 }
 
-func getsMessages(a relay.Address) bool { return !a.IsHeartbeat() }
+func getsMessages(a notify.Address) bool { return !a.IsHeartbeat() }
 
 // installedAddresses is the content of pager.NotifyFile on a node.
 type installedAddresses struct {
 	node      string
-	addresses []relay.Address
+	addresses []notify.Address
 }
 
 // readInstalledAddresses reads the addresses of the pagers that this run installs. If they have none yet, it reads those of the other
@@ -69,7 +69,7 @@ func readInstalledAddresses(o *op.Op) ([]installedAddresses, error) {
 	read := func(o *op.Op, node string) ([]installedAddresses, error) {
 		text, err := o.ReadFile(node, pager.NotifyFile)
 		on := installedAddresses{node: node}
-		for _, a := range relay.ParseInstalled(text) {
+		for _, a := range notify.ParseInstalled(text) {
 			on.addresses = append(on.addresses, a.Upgraded())
 		}
 		if err != nil || len(on.addresses) == 0 {
@@ -87,7 +87,7 @@ func readInstalledAddresses(o *op.Op) ([]installedAddresses, error) {
 
 // commonAddresses returns the installed addresses of one kind. It skips a pager without such an address. If two other pagers differ, it
 // returns an error, because there is no way to tell which list is the newer one.
-func commonAddresses(installed []installedAddresses, isOfKind func(relay.Address) bool) ([]relay.Address, error) {
+func commonAddresses(installed []installedAddresses, isOfKind func(notify.Address) bool) ([]notify.Address, error) {
 	var first installedAddresses
 	for _, on := range installed {
 		addresses := selectAddresses(on.addresses, isOfKind)
@@ -95,14 +95,14 @@ func commonAddresses(installed []installedAddresses, isOfKind func(relay.Address
 		case len(addresses) == 0:
 		case first.node == "":
 			first = installedAddresses{on.node, addresses}
-		case !slices.EqualFunc(first.addresses, addresses, relay.Address.Same):
+		case !slices.EqualFunc(first.addresses, addresses, notify.Address.Same):
 			return nil, fmt.Errorf("the pagers on %s and %s have different addresses in %s", first.node, on.node, pager.NotifyFile)
 		}
 	}
 	return first.addresses, nil
 }
 
-func selectAddresses(all []relay.Address, isOfKind func(relay.Address) bool) (selected []relay.Address) {
+func selectAddresses(all []notify.Address, isOfKind func(notify.Address) bool) (selected []notify.Address) {
 	for _, a := range all {
 		if isOfKind(a) {
 			selected = append(selected, a)
@@ -112,15 +112,15 @@ func selectAddresses(all []relay.Address, isOfKind func(relay.Address) bool) (se
 }
 
 // haveSameAddresses reports whether two lists differ at most in the position of their heartbeats.
-func haveSameAddresses(a, b []relay.Address) bool {
-	same := func(isOfKind func(relay.Address) bool) bool {
-		return slices.EqualFunc(selectAddresses(a, isOfKind), selectAddresses(b, isOfKind), relay.Address.Same)
+func haveSameAddresses(a, b []notify.Address) bool {
+	same := func(isOfKind func(notify.Address) bool) bool {
+		return slices.EqualFunc(selectAddresses(a, isOfKind), selectAddresses(b, isOfKind), notify.Address.Same)
 	}
-	return same(getsMessages) && same(relay.Address.IsHeartbeat)
+	return same(getsMessages) && same(notify.Address.IsHeartbeat)
 }
 
 // addressRemovals describes each recipient that the pager of a node loses if it gets the addresses of c.
 func addressRemovals(o *op.Op, node string, c install.Config) ([]string, error) {
 	installed, err := o.ReadFile(node, pager.NotifyFile)
-	return relay.Removals(installed, c.Notify), err
+	return notify.Removals(installed, c.Notify), err
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
@@ -84,7 +84,7 @@ func storeRemoval(stored, want install.Settings) string {
 	if next, err := url.Parse(want.RemoteWrite); err == nil && next.Host == old.Host && next.Path == old.Path {
 		return ""
 	}
-	return "removes the remote store at " + relay.PublicHost(old)
+	return "removes the remote store at " + notify.PublicHost(old)
 }
 
 // pagerDisk reads the free space below /var/lib of a node, the space that the pager's Prometheus uses, and its installed disk limit.

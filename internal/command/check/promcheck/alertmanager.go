@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 const alertmanagerItem = "Alertmanager"
@@ -35,7 +35,7 @@ type deliveryCheck struct {
 
 // checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts. If the user has named one in p.Alertmanager, it reads
 // the configuration of only that one.
-func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
+func (s snapshot) checkAlertmanagers(ctx context.Context, p prom.Client, d deliveryCheck) (items []check.Item) {
 	all, err := p.Alertmanagers(ctx)
 	switch {
 	case err != nil:
@@ -65,7 +65,7 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 }
 
 // checkEach checks p.Alertmanager, or without one, all.
-func (d deliveryCheck) checkEach(ctx context.Context, p client.Pager, all []*url.URL) (items []check.Item) {
+func (d deliveryCheck) checkEach(ctx context.Context, p prom.Client, all []*url.URL) (items []check.Item) {
 	if p.Alertmanager != "" {
 		const mustListen = true // the user has given this address
 		return d.checkAlertmanager(ctx, p, mustListen)
@@ -87,7 +87,7 @@ func isLoopback(u *url.URL) bool {
 // addressFromHere converts the address that Prometheus has for an Alertmanager to one that works from this machine. If Prometheus runs
 // elsewhere and uses a loopback address, the host of Prometheus replaces it, and same is false.
 func addressFromHere(alertmanager url.URL, prometheus string) (address string, same bool) {
-	machine, err := url.Parse(client.WithoutLogin(prometheus))
+	machine, err := url.Parse(prom.WithoutLogin(prometheus))
 	if err != nil || isLoopback(machine) || !isLoopback(&alertmanager) {
 		return alertmanager.String(), true
 	}
@@ -97,8 +97,8 @@ func addressFromHere(alertmanager url.URL, prometheus string) (address string, s
 
 // checkAlertmanager checks the routes, inhibitions, receivers and deliveries of the Alertmanager of p. If mustListen is set, a refused
 // connection is a failure. Otherwise the address is only a guess, and the result is unknown.
-func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mustListen bool) []check.Item {
-	address := cmp.Or(client.WithoutLogin(p.Alertmanager), "--alertmanager")
+func (d deliveryCheck) checkAlertmanager(ctx context.Context, p prom.Client, mustListen bool) []check.Item {
+	address := cmp.Or(prom.WithoutLogin(p.Alertmanager), "--alertmanager")
 	status, err := p.Status(ctx)
 	var config routing
 	if err == nil {
@@ -110,7 +110,7 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mu
 			"start Alertmanager, or correct its address in prometheus.yml; if it has another address from here, use --alertmanager URL")}
 	case errors.Is(err, fs.ErrPermission):
 		return []check.Item{unknown(alertmanagerItem, address+" needs a login, which only root can read", "run this check as root")}
-	case client.NeedsLogin(err):
+	case prom.NeedsLogin(err):
 		return []check.Item{unknown(alertmanagerItem, address+" needs a login", "add --alertmanager https://USER:PASSWORD@HOST:PORT")}
 	case err != nil:
 		return []check.Item{unknown(alertmanagerItem, address+" cannot be read from this machine: "+err.Error(),

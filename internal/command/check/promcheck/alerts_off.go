@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // recordsLeftOut returns the shipped recording rules that may be missing, because the user has switched off the alerts that read them.
-func recordsLeftOut(loaded []client.RuleGroup) (map[string]bool, error) {
+func recordsLeftOut(loaded []prom.RuleGroup) (map[string]bool, error) {
 	var off []string
 	for _, g := range loaded {
 		for _, r := range g.Rules {

@@ -11,8 +11,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -54,14 +53,14 @@ func (s snapshot) usesBundle() bool {
 }
 
 // readCoreSetup completes the snapshot of a Prometheus with only the core alerts: their names, and the targets.
-func (s *snapshot) readCoreSetup(ctx context.Context, p client.Pager, loaded []client.RuleGroup) error {
+func (s *snapshot) readCoreSetup(ctx context.Context, p prom.Client, loaded []prom.RuleGroup) error {
 	groups, err := alerts.Load(alerts.Core())
 	if err != nil {
 		return err
 	}
 	s.core = &coreSetup{shipped: rulesOf(groups)}
 
-	s.names = rulegen.DefaultNames()
+	s.names = metricname.DefaultNames()
 	if recorded, found := recordedNames(loaded); found {
 		s.names = recorded
 	}
@@ -79,8 +78,8 @@ func (s *snapshot) readCoreSetup(ctx context.Context, p client.Pager, loaded []c
 }
 
 // findJobs takes the names of the jobs from the targets that seem to be exporters, because a copy of the core names no job.
-func (s *snapshot) findJobs(ctx context.Context, p client.Pager) {
-	s.names = rulegen.DefaultNames()
+func (s *snapshot) findJobs(ctx context.Context, p prom.Client) {
+	s.names = metricname.DefaultNames()
 	s.targets, _, s.targetsErr = s.readTargets(ctx, p)
 
 	var nodeJobs, all []string

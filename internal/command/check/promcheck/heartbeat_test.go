@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -51,7 +51,7 @@ func TestAHeartbeatDoesNotCountAsTheTestMessage(t *testing.T) {
 		"--storage.path="+s.dir, "--cluster.listen-address=")
 	s.post(s.alertmanager+"/api/v2/alerts", `[{"labels": {"alertname": "Heartbeat"}}]`)
 
-	p := client.Direct("", s.alertmanager)
+	p := prom.Direct("", s.alertmanager)
 	p.Timeout = time.Minute
 	c := must(parseRouting([]byte(config)))
 	if item := c.sendTestAlert(ctx, p, amroute.Labels{"alertname": "Test", "test": "1"}, deliveryCheck{}); item.State != check.OK {
@@ -75,7 +75,7 @@ alertmanager_notification_requests_total{integration="discord"} 1000
 alertmanager_notification_requests_failed_total{integration="discord"} %d
 `, failures)
 		})
-		return c.checkNotifications(t.Context(), client.Direct("", address), []amroute.Labels{{"severity": "critical"}}, tested)
+		return c.checkNotifications(t.Context(), prom.Direct("", address), []amroute.Labels{{"severity": "critical"}}, tested)
 	}
 	expect(t, after(3), "untested notifications: the counters of discord include the heartbeat, so delivery is unknown => add --test-alert")
 	expect(t, after(3, "discord"))

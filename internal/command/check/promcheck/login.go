@@ -11,12 +11,12 @@ import (
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // checkLogins finds each Alertmanager that needs a login, while Prometheus has it as a static target without one. The other checks cannot
 // see that, because they log in themselves. It asks at the addresses of Prometheus, since p.Alertmanager can be a proxy with its own login.
-func checkLogins(ctx context.Context, p client.Pager, all []*url.URL) (items []check.Item) {
+func checkLogins(ctx context.Context, p prom.Client, all []*url.URL) (items []check.Item) {
 	config, _ := p.Config(ctx) // the check of the external labels reports an error
 	p.PasswordFiles = nil
 
@@ -26,7 +26,7 @@ func checkLogins(ctx context.Context, p client.Pager, all []*url.URL) (items []c
 		if p.Alertmanager, same = addressFromHere(*address, p.Prometheus); !same || entries == nil || slices.ContainsFunc(entries, hasLogin) {
 			continue
 		}
-		if _, err := p.Status(ctx); client.HasStatus(err, http.StatusUnauthorized) {
+		if _, err := p.Status(ctx); prom.HasStatus(err, http.StatusUnauthorized) {
 			items = append(items, failed(alertmanagerItem, address.Host+" needs a login, and Prometheus has none for it, so no alert is sent there",
 				"in `alerting` of prometheus.yml, add basic_auth to this entry, or delete it if another one has the login; then reload Prometheus. "+
 					"`quorate connect` prints the login of its own Alertmanager if the file lacks it"))

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func parseRules(t *testing.T, files map[string][]byte) (all []rule) {
@@ -27,7 +28,7 @@ func parseRules(t *testing.T, files map[string][]byte) (all []rule) {
 func TestRulesWithOtherNamesTimesAndThresholdsAreCurrent(t *testing.T) {
 	testkit.Slow(t)
 	shipped := must(shippedRules())
-	want := rulegen.Names{NodeJob: "a.b", OtherJobs: []string{"c/d"}, Prefix: "my_"}
+	want := metricname.Names{NodeJob: "a.b", OtherJobs: []string{"c/d"}, Prefix: "my_"}
 	for _, change := range []rulegen.Change{{}, {For: "0s"}, {For: "3d", Threshold: new(7.0)}} {
 		changes := map[string]rulegen.Change{}
 		for _, r := range shipped {
@@ -40,7 +41,7 @@ func TestRulesWithOtherNamesTimesAndThresholdsAreCurrent(t *testing.T) {
 			t.Errorf("names %v, all jobs %t", names, readsAllJobs)
 		}
 		expect(t, compareRules(loaded, shipped, names))
-		expect(t, compareRules(loaded, shipped, rulegen.DefaultNames()), "failed rules: from an older or newer version")
+		expect(t, compareRules(loaded, shipped, metricname.DefaultNames()), "failed rules: from an older or newer version")
 	}
 }
 
@@ -56,7 +57,7 @@ func TestAJobIsUnreadUnlessAnotherHasItsCollectors(t *testing.T) {
 		{"/metrics", "/ceph", nil},
 		{"/metrics?exclude[]=ceph", "/metrics?collect[]=disk", nil},
 	} {
-		s := snapshot{names: rulegen.Names{NodeJob: "n", OtherJobs: []string{"c"}}, targets: []target{
+		s := snapshot{names: metricname.Names{NodeJob: "n", OtherJobs: []string{"c"}}, targets: []target{
 			{job: "n", instance: "n1", url: must(url.Parse("http://n1" + c.read)), isRead: true, inNodeJob: true},
 			{job: "other", instance: "n1", url: must(url.Parse("http://n1" + c.other))},
 		}}

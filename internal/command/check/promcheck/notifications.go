@@ -12,13 +12,13 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // checkNotifications checks Alertmanager's counters of sent and failed notifications. The counters begin at its start, and include
 // alerts that are not Quorate's, so single failures prove nothing. An integration such as email fails the check only if all its
 // attempts have failed. tested has the integrations that have just sent a test alert.
-func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples []amroute.Labels, tested []string) (items []check.Item) {
+func (c routing) checkNotifications(ctx context.Context, p prom.Client, samples []amroute.Labels, tested []string) (items []check.Item) {
 	const name = "notifications"
 	metrics, err := p.AlertmanagerMetrics(ctx)
 	if err != nil {
@@ -76,11 +76,11 @@ func (c routing) counted(kinds ...string) string {
 }
 
 // readCounters returns the attempts to send a message, and the failed ones, by integration.
-func readCounters(metrics collector.Facts) (attempts, failures map[string]float64) {
+func readCounters(metrics collector.MetricSet) (attempts, failures map[string]float64) {
 	return byIntegration(metrics, "alertmanager_notification_requests_total"), byIntegration(metrics, "alertmanager_notification_requests_failed_total")
 }
 
-func byIntegration(metrics collector.Facts, name string) map[string]float64 {
+func byIntegration(metrics collector.MetricSet, name string) map[string]float64 {
 	sums := map[string]float64{}
 	for _, m := range metrics[name].GetMetric() {
 		for _, label := range m.GetLabel() {

@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -33,8 +33,8 @@ const (
 
 // Run checks the Prometheus of p, and the Alertmanagers to which it sends alerts. If p names an Alertmanager, only that one is checked.
 // With testAlert, Run also sends an alert through the routes of Alertmanager. While it waits, it calls show with a line of progress.
-func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line string)) (check.Report, error) {
-	report := check.Report{Machine: cmp.Or(client.WithoutLogin(p.Prometheus), "Prometheus")}
+func Run(ctx context.Context, p prom.Client, testAlert bool, show func(line string)) (check.Report, error) {
+	report := check.Report{Machine: cmp.Or(prom.WithoutLogin(p.Prometheus), "Prometheus")}
 	shipped, err := shippedRules()
 	if err != nil {
 		return report, err
@@ -76,16 +76,16 @@ type snapshot struct {
 	targetsErr error
 
 	rules        []rule
-	core         *coreSetup      // nil unless all rules are core alerts
-	otherRules   []rule          // those that this program does not ship
-	names        rulegen.Names   // the job names and the metric prefix that the loaded rules use
-	namesKnown   bool            // the loaded rules show their names; otherwise names has only defaults
-	readsAllJobs bool            // the rules read metrics of any job: a copy of the core, or those of an older version
-	leftOut      map[string]bool // recording rules that only switched-off alerts read
+	core         *coreSetup       // nil unless all rules are core alerts
+	otherRules   []rule           // those that this program does not ship
+	names        metricname.Names // the job names and the metric prefix that the loaded rules use
+	namesKnown   bool             // the loaded rules show their names; otherwise names has only defaults
+	readsAllJobs bool             // the rules read metrics of any job: a copy of the core, or those of an older version
+	leftOut      map[string]bool  // recording rules that only switched-off alerts read
 	rulesErr     error
 }
 
-func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapshot, err error) {
+func readSnapshot(ctx context.Context, p prom.Client, shipped []rule) (s snapshot, err error) {
 	clock, err := p.Query(ctx, "vector(1)", time.Time{})
 	if err != nil {
 		return s, err
@@ -122,11 +122,11 @@ func (s snapshot) hasRulesAndTargets() bool { return s.namesKnown && len(s.targe
 
 // settledSnapshot returns a snapshot in which the last reload of Prometheus has taken effect. Reaching the time limit is not an error:
 // it then returns the last snapshot, and the report shows what is still pending as unknown.
-func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show func(string)) (s snapshot, err error) {
+func settledSnapshot(ctx context.Context, p prom.Client, shipped []rule, show func(string)) (s snapshot, err error) {
 	poll := wait.Poll{
 		What:  "Prometheus",
 		Limit: discoveryTime + maxInterval + 15*time.Second,
-		Again: func(err error) bool { return client.HasStatus(err, http.StatusServiceUnavailable) }, // Prometheus is starting
+		Again: func(err error) bool { return prom.HasStatus(err, http.StatusServiceUnavailable) }, // Prometheus is starting
 		Show:  show,
 	}
 	var readErr error
@@ -220,7 +220,7 @@ func notChecked(names ...string) (items []check.Item) {
 // unreadable returns the item for a failed request to Prometheus.
 func unreadable(name string, err error) check.Item {
 	repair := "check that Prometheus runs, and that --prometheus is its own URL, such as http://localhost:9090"
-	if client.NeedsLogin(err) {
+	if prom.NeedsLogin(err) {
 		repair = "give a login that may read the whole API: --prometheus https://USER:PASSWORD@HOST:PORT"
 	}
 	return unknown(name, "cannot be read: "+err.Error(), repair)

@@ -23,11 +23,11 @@ import (
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/mimir"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/pager/relay"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // expect requires that the items that are not ok match the patterns, one each.
@@ -109,7 +109,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"warning your rules: your rule HAMigrationFailed")
 
 	run("doubled series, quiet hours", func(s *site) {
-		beside := []rulegen.Exporter{rulegen.NodeExporter, rulegen.SmartctlExporter}
+		beside := []metricname.Exporter{metricname.NodeExporter, metricname.SmartctlExporter}
 		s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}}.WithBeside(beside))
 		s.rules["user.yaml"] = copied
 		s.addJob("mgr", s.cephModule())
@@ -125,13 +125,13 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 
 	run("rules with renamed metrics, jobs without", func(s *site) {
 		settings := bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}}
-		s.rules = must(bundle.Render(settings.WithBeside([]rulegen.Exporter{rulegen.CephModule}))).Rules
+		s.rules = must(bundle.Render(settings.WithBeside([]metricname.Exporter{metricname.CephModule}))).Rules
 	},
 		"failed metric names: the rules read quorate_compat_ceph_health_status.* => .*quorate bundle prometheus")
 
 	run("jobs with renamed metrics, rules without", func(s *site) {
 		settings := bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}}
-		s.jobs = must(bundle.Render(settings.WithBeside([]rulegen.Exporter{rulegen.CephModule}))).Jobs
+		s.jobs = must(bundle.Render(settings.WithBeside([]metricname.Exporter{metricname.CephModule}))).Jobs
 	},
 		"failed metric names: the rules read ceph_health_status.* => .*quorate bundle prometheus")
 
@@ -145,7 +145,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 
 	run("none with the rules and routes of a pager", func(s *site) {
 		nodes := []install.Node{{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}}
-		c := install.Config{Cluster: "home", Exporter: 9921, Nodes: nodes, Pagers: nodes, Notify: must(relay.ParseNotify("me@example.com"))}
+		c := install.Config{Cluster: "home", Exporter: 9921, Nodes: nodes, Pagers: nodes, Notify: must(notify.ParseNotify("me@example.com"))}
 		for _, f := range must(c.Files(nodes[0])) {
 			if strings.Contains(f.Path, "/rules/") {
 				s.rules[path.Base(f.Path)] = f.Data
@@ -241,7 +241,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 
 func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 	s := site{T: t}
-	report := must(Run(t.Context(), client.Direct("http://me:secret@"+s.serve(false, needsLogin), ""), false, nil))
+	report := must(Run(t.Context(), prom.Direct("http://me:secret@"+s.serve(false, needsLogin), ""), false, nil))
 	expect(t, report.Items, "unknown Prometheus: cannot be read: the answer is 401.*USER:PASSWORD")
 	if text := report.Text(); strings.Contains(text, "secret") || !strings.HasSuffix(text, "1 unknown\n") {
 		t.Error(text)
@@ -254,12 +254,12 @@ func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 		}
 		fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[1800000000,"1"]}]}}`)
 	})
-	expect(t, must(Run(t.Context(), client.Direct(onlyQueries, ""), false, nil)).Items,
+	expect(t, must(Run(t.Context(), prom.Direct(onlyQueries, ""), false, nil)).Items,
 		"unknown configuration", "unknown targets", "unknown rules", "unknown doubled series", "unknown your rules", "unknown Alertmanager")
 }
 
 func TestAnotherExporterInAJobOfTheRulesIsNamed(t *testing.T) {
-	s := snapshot{names: rulegen.DefaultNames()}
+	s := snapshot{names: metricname.DefaultNames()}
 	stored := families{
 		ours:   []family{{metric: "ceph_osd_up", job: "quorate-ceph"}},
 		others: []family{{metric: "ceph_osd_up", job: "ceph"}},
@@ -306,7 +306,7 @@ receivers:
 	s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", merged),
 		"--storage.path="+s.dir, "--cluster.listen-address=")
 
-	p := client.Direct("", s.alertmanager)
+	p := prom.Direct("", s.alertmanager)
 	p.Timeout = time.Minute
 	run := func(env string, testAlert bool) []check.Item {
 		d := deliveryCheck{example: must(shippedRouting()), alerts: alertLabels(must(shippedRules())), testAlert: testAlert}
@@ -344,7 +344,7 @@ alertmanager_notification_requests_failed_total{integration="email"} 500
 	})
 	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: me@localhost}]}]")))
 	after := func(tested ...string) []check.Item {
-		return c.checkNotifications(t.Context(), client.Direct("", address), []amroute.Labels{{"severity": "critical"}}, tested)
+		return c.checkNotifications(t.Context(), prom.Direct("", address), []amroute.Labels{{"severity": "critical"}}, tested)
 	}
 	expect(t, after(), "unknown notifications: most attempts to send by email")
 	expect(t, after("webhook"), "unknown notifications: most attempts to send by email")

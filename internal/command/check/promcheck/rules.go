@@ -18,16 +18,17 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/metricname"
 	"github.com/quorate/quorate/internal/text/promql"
 )
 
 // A rule is an alerting or recording rule of Quorate, either as this program ships it or as Prometheus has loaded it.
 type rule struct {
-	client.LoadedRule
+	prom.LoadedRule
 	file, group string
 	frequent    bool // its group runs at least every 15 s, so the check waits for its first evaluation
 }
@@ -42,7 +43,7 @@ func shippedRules() ([]rule, error) {
 func rulesOf(groups []alerts.Group) (all []rule) {
 	for _, g := range groups {
 		for _, r := range g.Rules {
-			definition := client.LoadedRule{Name: cmp.Or(r.Alert, r.Record), Query: r.Expr, Labels: r.Labels}
+			definition := prom.LoadedRule{Name: cmp.Or(r.Alert, r.Record), Query: r.Expr, Labels: r.Labels}
 			all = append(all, rule{LoadedRule: definition, file: g.File, group: g.Name})
 		}
 	}
@@ -59,7 +60,7 @@ func byName(rules []rule) map[string][]rule {
 
 // splitRules returns the rules of Quorate that Prometheus has loaded, from any group and file. An alert of the user can have the same name
 // as one of Quorate, so an alert counts only if it also has the label "subject" and a runbook URL. others are all remaining rules.
-func splitRules(groups []client.RuleGroup, shipped []rule) (ours, others []rule) {
+func splitRules(groups []prom.RuleGroup, shipped []rule) (ours, others []rule) {
 	known := byName(shipped)
 	for _, g := range groups {
 		for _, loaded := range g.Rules {
@@ -76,7 +77,7 @@ func splitRules(groups []client.RuleGroup, shipped []rule) (ours, others []rule)
 	return ours, others
 }
 
-func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
+func namesIn(rules []rule) (names metricname.Names, readsAllJobs bool) {
 	var expressions []string
 	for _, r := range rules {
 		expressions = append(expressions, r.Query)
@@ -84,18 +85,18 @@ func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
 	return rulegen.NamesIn(expressions)
 }
 
-// recordedNames returns the names in the rule rulegen.NamesRecord. Only they show the prefix of metrics that no rule reads.
-func recordedNames(groups []client.RuleGroup) (names rulegen.Names, found bool) {
+// recordedNames returns the names in the rule metricname.NamesRecord. Only they show the prefix of metrics that no rule reads.
+func recordedNames(groups []prom.RuleGroup) (names metricname.Names, found bool) {
 	for _, g := range groups {
 		for _, r := range g.Rules {
-			if r.Name != rulegen.NamesRecord {
+			if r.Name != metricname.NamesRecord {
 				continue
 			}
 			series := model.Metric{}
 			for name, value := range r.Labels {
 				series[model.LabelName(name)] = model.LabelValue(value)
 			}
-			names, err := rulegen.NamesOfRecord(series)
+			names, err := metricname.NamesOfRecord(series)
 			return names, err == nil
 		}
 	}
@@ -103,7 +104,7 @@ func recordedNames(groups []client.RuleGroup) (names rulegen.Names, found bool) 
 }
 
 // selectsNodeJob reports whether a rule confirms the name of the job for the nodes.
-func selectsNodeJob(rules []rule, names rulegen.Names) bool {
+func selectsNodeJob(rules []rule, names metricname.Names) bool {
 	selector := fmt.Sprintf("up{job=%q}", names.NodeJob)
 	return slices.ContainsFunc(rules, func(r rule) bool { return strings.Contains(r.Query, selector) })
 }
@@ -111,7 +112,7 @@ func selectsNodeJob(rules []rule, names rulegen.Names) bool {
 // expectedSignatures returns the valid signatures (see signature) for each shipped rule, by the name of the rule. If the user changes the
 // "for" of an alert, some generated rules lose a part of their expression. So the rules are generated again with each "for" changed, and
 // those signatures are valid too.
-func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]string, error) {
+func expectedSignatures(shipped []rule, names metricname.Names) (map[string][]string, error) {
 	signatures := map[string][]string{}
 	changes := map[string]rulegen.Change{}
 	for _, r := range shipped {
@@ -119,7 +120,7 @@ func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]strin
 		changes[r.Name] = rulegen.Change{For: "1h"}
 	}
 
-	files, err := rulegen.Generate(rulegen.Settings{Names: rulegen.DefaultNames(), Changes: changes})
+	files, err := rulegen.Generate(rulegen.Settings{Names: metricname.DefaultNames(), Changes: changes})
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +160,7 @@ func signature(expr string) string {
 	return strings.Join(tokens, " ")
 }
 
-func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule) []check.Item {
+func (s snapshot) checkRules(ctx context.Context, p prom.Client, shipped []rule) []check.Item {
 	core, full := s.filesOfSets()
 	switch {
 	case s.rulesErr != nil:
@@ -187,7 +188,7 @@ func (s snapshot) loadRulesRepair() string {
 
 // compareRules reports the rules that Prometheus has loaded twice, in another version, or not at all. A missing alert is usually no fault,
 // because the user may have switched it off. It is a fault if the alert is one of alertconfig.Causes, on which other rules rely.
-func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.Item) {
+func compareRules(loaded, shipped []rule, names metricname.Names) (items []check.Item) {
 	const name = "rules"
 	expected, err := expectedSignatures(shipped, names)
 	if err != nil {
@@ -249,7 +250,7 @@ func groupCount(rules []rule) int {
 
 // withHealth returns the rule with its health. If Prometheus has not evaluated the rule yet, which can take an hour, withHealth runs its
 // expression as a query, and marks the rule as bad if the execution fails.
-func withHealth(ctx context.Context, p client.Pager, r rule) (rule, error) {
+func withHealth(ctx context.Context, p prom.Client, r rule) (rule, error) {
 	if r.Health == v1.RuleHealthGood || r.Health == v1.RuleHealthBad {
 		return r, nil
 	}
@@ -263,7 +264,7 @@ func withHealth(ctx context.Context, p client.Pager, r rule) (rule, error) {
 }
 
 // failingRules returns the rules whose evaluation fails. If that is unknown for some, it also returns an item with this name.
-func failingRules(ctx context.Context, p client.Pager, rules []rule, name string) (failing []rule, items []check.Item) {
+func failingRules(ctx context.Context, p prom.Client, rules []rule, name string) (failing []rule, items []check.Item) {
 	const parallelQueries = 4
 	rules, err := parallel.MapLimit(rules, parallelQueries, func(r rule) (rule, error) { return withHealth(ctx, p, r) })
 	if err != nil {
@@ -273,12 +274,12 @@ func failingRules(ctx context.Context, p client.Pager, rules []rule, name string
 	return slices.DeleteFunc(rules, func(r rule) bool { return r.Health != v1.RuleHealthBad }), items
 }
 
-func checkEvaluation(ctx context.Context, p client.Pager, rules []rule) []check.Item {
+func checkEvaluation(ctx context.Context, p prom.Client, rules []rule) []check.Item {
 	const name = "evaluation"
 	failing, items := failingRules(ctx, p, rules, name)
 	if len(failing) > 0 {
 		items = append(items, failed(name, fmt.Sprintf("%s failing, such as %s: %s", human.Count(len(failing), "rule"), failing[0].Name, failing[0].LastError),
-			"remove targets and rules that exist twice, or raise the limit that the error names; "+client.WithoutLogin(p.Prometheus)+"/rules shows all errors"))
+			"remove targets and rules that exist twice, or raise the limit that the error names; "+prom.WithoutLogin(p.Prometheus)+"/rules shows all errors"))
 	}
 	return orGood(items, name, "no rule of Quorate fails")
 }

@@ -10,7 +10,7 @@ import (
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -26,7 +26,7 @@ type sendCounts struct{ sent, failed float64 }
 
 // checkSending finds each Alertmanager to which Prometheus fails to send its alerts, for example with a wrong password. An old failure
 // proves nothing, so after one, it waits for the next attempt.
-func checkSending(ctx context.Context, p client.Pager, all []*url.URL, show func(string)) (items []check.Item) {
+func checkSending(ctx context.Context, p prom.Client, all []*url.URL, show func(string)) (items []check.Item) {
 	before, err := readSendCounts(ctx, p)
 	if err != nil {
 		return []check.Item{untested(sendingItem, "its failures cannot be read: "+err.Error(), "allow access to /metrics of Prometheus")}
@@ -71,7 +71,7 @@ func judgeSending(address string, before, after sendCounts) []check.Item {
 }
 
 // awaitAttempts returns the counters once they have changed for each of the addresses, or no attempt can be expected.
-func awaitAttempts(ctx context.Context, p client.Pager, addresses []string, before map[string]sendCounts, show func(string)) (
+func awaitAttempts(ctx context.Context, p prom.Client, addresses []string, before map[string]sendCounts, show func(string)) (
 	after map[string]sendCounts, err error,
 ) {
 	poll := wait.Poll{What: "Prometheus", Limit: resendTime, Show: show}
@@ -93,7 +93,7 @@ func awaitAttempts(ctx context.Context, p client.Pager, addresses []string, befo
 }
 
 // readSendCounts returns the counters by the base URL of each Alertmanager. Prometheus 2.42 keeps those of URLs that it no longer uses.
-func readSendCounts(ctx context.Context, p client.Pager) (map[string]sendCounts, error) {
+func readSendCounts(ctx context.Context, p prom.Client) (map[string]sendCounts, error) {
 	metrics, err := p.PrometheusMetrics(ctx)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func readSendCounts(ctx context.Context, p client.Pager) (map[string]sendCounts,
 	counts := map[string]sendCounts{}
 	for address, failed := range metrics.By("prometheus_notifications_errors_total", "alertmanager") {
 		if u, err := url.Parse(address); err == nil {
-			counts[client.AlertmanagerBase(u).String()] = sendCounts{sent[address], failed}
+			counts[prom.AlertmanagerBase(u).String()] = sendCounts{sent[address], failed}
 		}
 	}
 	return counts, nil

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -34,7 +34,7 @@ func TestTheCheckSeesWhatAlertmanagerRejects(t *testing.T) {
 	s.daemon(address, "prometheus", "--config.file="+config("http"), "--storage.tsdb.path="+s.dir+"/data",
 		"--rules.alert.resend-delay=1s", "--web.enable-lifecycle")
 
-	p := client.Direct(address, "")
+	p := prom.Direct(address, "")
 	p.Timeout = time.Minute
 	poll := testkit.Poll{Every: 200 * time.Millisecond, Limit: time.Minute}
 	run := func() []check.Item { return checkSending(t.Context(), p, must(p.Alertmanagers(t.Context())), nil) }
@@ -80,7 +80,7 @@ func TestTheCheckWaitsOnlyIfThatCanTellMore(t *testing.T) {
 				"groups": [{"rules": [{"type": "alerting", "state": %q}]}]}}`, alerts, state)
 		})
 		waits := func(line string) { t.Fatal(line) }
-		return snapshot{}.checkAlertmanagers(t.Context(), client.Direct(prometheus, ""), deliveryCheck{show: waits})
+		return snapshot{}.checkAlertmanagers(t.Context(), prom.Direct(prometheus, ""), deliveryCheck{show: waits})
 	}
 
 	expect(t, run(s.serve(false, needsLogin), "inactive"), "warning alerts of Prometheus: most attempts", "unknown Alertmanager: .*needs a login")
@@ -94,6 +94,6 @@ func TestAnEmptySettingIsNoLogin(t *testing.T) {
 		config := fmt.Sprintf("alerting: {alertmanagers: [{http_headers: null, static_configs: [{targets: [%q]}]}]}", alertmanager)
 		fmt.Fprintf(w, `{"data": {"yaml": %q}}`, config)
 	})
-	items := checkLogins(t.Context(), client.Direct(prometheus, ""), []*url.URL{{Scheme: "http", Host: alertmanager}})
+	items := checkLogins(t.Context(), prom.Direct(prometheus, ""), []*url.URL{{Scheme: "http", Host: alertmanager}})
 	expect(t, items, "failed Alertmanager: .*Prometheus has none for it")
 }

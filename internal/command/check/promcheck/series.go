@@ -11,9 +11,8 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -23,13 +22,13 @@ const doubledItem = "doubled series"
 // A family stands for the series of one metric from one job and cluster.
 type family struct {
 	metric, job, cluster string
-	sharedWith           rulegen.Exporter // "" if no known exporter has this name too
+	sharedWith           metricname.Exporter // "" if no known exporter has this name too
 }
 
 // exporterWith returns the exporter that also has a metric of Quorate, or "".
-func exporterWith(metric string) rulegen.Exporter {
+func exporterWith(metric string) metricname.Exporter {
 	word, _, _ := strings.Cut(metric, "_")
-	e := rulegen.Exporter(word)
+	e := metricname.Exporter(word)
 	if regexp.MustCompile("^(?:" + e.SharedMetrics() + ")$").MatchString(metric) {
 		return e
 	}
@@ -52,7 +51,7 @@ func (f families) shared() (both []family) {
 }
 
 // checkOverlap checks how Quorate's series fit with the user's other jobs and rules.
-func (s snapshot) checkOverlap(ctx context.Context, p client.Pager) []check.Item {
+func (s snapshot) checkOverlap(ctx context.Context, p prom.Client) []check.Item {
 	failing, unsure := failingRules(ctx, p, s.otherRules, userRulesItem)
 	if !s.hasRulesAndTargets() {
 		return append(notChecked(doubledItem, userRulesItem), s.reportFailing(failing, families{})...)
@@ -68,7 +67,7 @@ func (s snapshot) checkOverlap(ctx context.Context, p client.Pager) []check.Item
 	return slices.Concat(s.checkRenames(stored), orGood(doubled, doubledItem, "none"), orGood(ofUser, userRulesItem, found))
 }
 
-func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored families, err error) {
+func (s snapshot) readFamilies(ctx context.Context, p prom.Client) (stored families, err error) {
 	var jobs, instances []string
 	for _, t := range s.targets {
 		jobs = append(jobs, regexp.QuoteMeta(t.job))
@@ -88,7 +87,7 @@ func (s snapshot) readFamilies(ctx context.Context, p client.Pager) (stored fami
 	return stored, err
 }
 
-func queryFamilies(ctx context.Context, p client.Pager, series string) (all []family, err error) {
+func queryFamilies(ctx context.Context, p prom.Client, series string) (all []family, err error) {
 	samples, err := p.Query(ctx, "group by (__name__, job, cluster) ("+series+")", time.Time{})
 	for _, sample := range samples {
 		m := sample.Metric
@@ -99,7 +98,7 @@ func queryFamilies(ctx context.Context, p client.Pager, series string) (all []fa
 }
 
 // prefix returns the prefix that jobs may add: that of the rules, or else the one that a bundle chooses.
-func (s snapshot) prefix() string { return cmp.Or(s.names.Prefix, rulegen.CompatPrefix) }
+func (s snapshot) prefix() string { return cmp.Or(s.names.Prefix, metricname.CompatPrefix) }
 
 // nameInRules returns the name under which the rules read a stored metric.
 func (s snapshot) nameInRules(stored string) string {
@@ -125,7 +124,7 @@ func (s snapshot) checkRenames(stored families) []check.Item {
 	var jobs, missing []string
 	for _, f := range stored.ours {
 		expected := s.nameInRules(f.metric)
-		isInRules := rulegen.ExporterOf(expected) != rulegen.SmartctlExporter
+		isInRules := metricname.ExporterOf(expected) != metricname.SmartctlExporter
 		if expected != f.metric && isInRules && slices.Contains(s.names.Jobs(), f.job) {
 			jobs = append(jobs, fmt.Sprintf("%q", f.job))
 			missing = append(missing, expected)
@@ -179,7 +178,7 @@ func (s snapshot) renameRepair(metrics []string) string {
 	}
 
 	slices.Sort(beside)
-	return selectJob + "; or rename these metrics of Quorate: run `quorate bundle write DIR --beside " + rulegen.JoinExporters(beside) +
+	return selectJob + "; or rename these metrics of Quorate: run `quorate bundle write DIR --beside " + metricname.JoinExporters(beside) +
 		"` and `quorate bundle prometheus --write FILE`, and reload Prometheus"
 }
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 )
@@ -141,7 +141,7 @@ func (s *site) post(address, body string) {
 }
 
 // start returns before the first scrape. It shortens the usual intervals.
-func (s *site) start() client.Pager {
+func (s *site) start() prom.Client {
 	faster := strings.NewReplacer("interval: 15s", "interval: 3s", "timeout: 10s", "timeout: 3s")
 	for name, text := range s.rules {
 		s.write(name, faster.Replace(string(text)))
@@ -163,7 +163,7 @@ func (s *site) start() client.Pager {
 		s.write("prometheus.yml", "mistake: 1")
 		s.post(address+"/-/reload", "")
 	}
-	p := client.Direct(address, "")
+	p := prom.Direct(address, "")
 	p.Timeout = time.Minute
 	return p
 }

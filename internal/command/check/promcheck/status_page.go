@@ -8,11 +8,11 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/amroute"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 )
 
 // addStatusPage gives a test alert the link that Prometheus gives to a real alert with these labels.
-func addStatusPage(ctx context.Context, p client.Pager, labels amroute.Labels) {
+func addStatusPage(ctx context.Context, p prom.Client, labels amroute.Labels) {
 	all, _ := p.AlertRelabelings(ctx) // the item "external labels" reports a configuration that cannot be read
 	for _, r := range all {
 		pattern, err := regexp.Compile("^(?:" + cmp.Or(r.Regex, "(.*)") + ")$")

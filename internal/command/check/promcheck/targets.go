@@ -15,8 +15,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/command/check"
-	"github.com/quorate/quorate/internal/pager/client"
-	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -31,7 +30,7 @@ const (
 // A target is a scrape target of Prometheus that seems to be an exporter of Quorate. One sign is enough: it delivers Quorate's
 // metrics, or it has the job name for the nodes, the exporter's port, or the path /ceph.
 type target struct {
-	client.Target
+	prom.Target
 	job, instance, cluster string
 	url                    *url.URL
 
@@ -66,7 +65,7 @@ func (t target) sameExporter(other target) bool {
 
 // readTargets returns the active targets that belong to Quorate, with what their series say about them. cephIn has the clusters for which
 // the rules get metrics of Ceph.
-func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn map[string]bool, err error) {
+func (s snapshot) readTargets(ctx context.Context, p prom.Client) (targets []target, cephIn map[string]bool, err error) {
 	active, err := p.TargetsWithIntervals(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -118,7 +117,7 @@ func (s snapshot) reads(t target) bool {
 	if s.readsAllJobs || slices.Contains(s.names.Jobs(), t.job) {
 		return true
 	}
-	return t.isForCeph() && slices.ContainsFunc(s.rules, func(r rule) bool { return rulegen.ReadsAnyCephJob(r.Query) })
+	return t.isForCeph() && slices.ContainsFunc(s.rules, func(r rule) bool { return metricname.ReadsAnyCephJob(r.Query) })
 }
 
 // ownsSeries reports whether a series was scraped from the target, or recorded for it by the rule quorate:instance_node.
@@ -132,7 +131,7 @@ func (t target) ownsSeries(m model.Metric) bool {
 }
 
 // add notes in the target what one of its series says about it.
-func (t *target) add(sample *model.Sample, names rulegen.Names) {
+func (t *target) add(sample *model.Sample, names metricname.Names) {
 	m := sample.Metric
 	for _, label := range []model.LabelName{"node", "hostname", "name", "id"} {
 		if m["exported_"+label] != "" && t.Labels[label] != "" {

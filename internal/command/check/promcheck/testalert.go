@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -40,7 +40,7 @@ func (s snapshot) testDescription() string {
 
 // sendTestAlerts sends a test alert for each cluster. It sends one at a time, because delivery shows only in Alertmanager's counters, and
 // those do not say which alert was sent. It also returns the integrations that have sent one.
-func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item, sentBy []string) {
+func (c routing) sendTestAlerts(ctx context.Context, p prom.Client, d deliveryCheck) (items []check.Item, sentBy []string) {
 	for _, sample := range d.samples {
 		if sample["alertname"] != testModel {
 			continue
@@ -65,7 +65,7 @@ func (c routing) sendTestAlerts(ctx context.Context, p client.Pager, d deliveryC
 //
 // The test has two weaknesses. The alert goes directly to Alertmanager, so it gets only its link from the alert_relabel_configs of
 // Prometheus. And the counters name no alert, so another message at the same time can count for the test alert.
-func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amroute.Labels, d deliveryCheck) check.Item {
+func (c routing) sendTestAlert(ctx context.Context, p prom.Client, labels amroute.Labels, d deliveryCheck) check.Item {
 	receivers := list(c.route.Receivers(labels))
 	kinds, due := c.integrationsOf(labels)
 	if kinds == nil {
@@ -74,7 +74,7 @@ func (c routing) sendTestAlert(ctx context.Context, p client.Pager, labels amrou
 
 	before, err := readProgress(ctx, p)
 	if err == nil {
-		err = p.SendAlert(ctx, client.NewAlert{Labels: labels, Annotations: map[string]string{
+		err = p.SendAlert(ctx, prom.NewAlert{Labels: labels, Annotations: map[string]string{
 			"summary":     strings.TrimSpace("Test alert of Quorate " + labels["cluster"]),
 			"description": d.testDescription,
 		}})
@@ -152,7 +152,7 @@ type progress struct {
 	unfinished   map[string]float64 // messages that Alertmanager has begun, and has neither sent nor given up
 }
 
-func readProgress(ctx context.Context, p client.Pager) (progress, error) {
+func readProgress(ctx context.Context, p prom.Client) (progress, error) {
 	metrics, err := p.AlertmanagerMetrics(ctx)
 	if err != nil {
 		return progress{}, err
@@ -170,7 +170,7 @@ func readProgress(ctx context.Context, p client.Pager) (progress, error) {
 }
 
 // suppressorOf returns what suppresses the test alert in Alertmanager, such as a silence, or "" if nothing does.
-func suppressorOf(ctx context.Context, p client.Pager, labels amroute.Labels) (string, error) {
+func suppressorOf(ctx context.Context, p prom.Client, labels amroute.Labels) (string, error) {
 	found, err := p.Alerts(ctx, "test="+strconv.Quote(labels["test"]))
 	for _, a := range found {
 		if a.Labels["cluster"] == labels["cluster"] && a.IsSuppressed() {

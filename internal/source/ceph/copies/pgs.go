@@ -72,15 +72,15 @@ type Cluster struct {
 	PGs []PG
 }
 
-// A Verdict has the reasons against destroying some OSDs. Each field is a sentence, or "" if there is no reason of that kind.
-type Verdict struct {
+// Objections are the reasons against destroying some OSDs. Each field is a sentence, or "" if there is no reason of that kind.
+type Objections struct {
 	Damaged   string // data is damaged or unavailable
 	Lacking   string // data would have too few copies
 	Unsettled string // it is not known yet which copies are complete
 }
 
 // Reason returns the most important reason against the destruction, or "".
-func (v Verdict) Reason() string {
+func (v Objections) Reason() string {
 	for _, reason := range []string{v.Damaged, v.Lacking} {
 		if reason != "" {
 			return reason
@@ -94,12 +94,12 @@ func (v Verdict) Reason() string {
 //
 // A clean placement group that loses no copy never blocks the destruction, even if it has fewer copies than needed. So a pool with a single
 // copy does not block the removal of OSDs that hold none of its data.
-func (c Cluster) Without(leaving, running []int) Verdict {
-	var v Verdict
+func (c Cluster) Without(leaving, running []int) Objections {
+	var v Objections
 	for _, pool := range c.Pools {
 		needed, err := c.neededCopies(pool)
 		if err != nil {
-			return Verdict{Damaged: err.Error()}
+			return Objections{Damaged: err.Error()}
 		}
 
 		listed := false
@@ -129,7 +129,7 @@ func (p PG) countCopies(leaving, running []int) int {
 
 // add judges one placement group, and records in v what speaks against the destruction. needed is the number of copies that the group
 // needs, and copies is the number that it would keep. v keeps only the first reason of each kind.
-func (v *Verdict) add(p PG, pool string, needed, copies int) {
+func (v *Objections) add(p PG, pool string, needed, copies int) {
 	name := "placement group " + p.ID + " of pool " + pool
 	switch {
 	case p.isDamaged():

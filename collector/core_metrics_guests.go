@@ -1,0 +1,149 @@
+package collector
+
+import (
+	"cmp"
+	"maps"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
+)
+
+// minGuestAlertTime is the time for which a guest must be in quorate_guest_down before its alert can fire, less two scrapes.
+const minGuestAlertTime = 2 * time.Minute
+
+// excusedByFailover is the label reason of a guest that is off, and that the alert about its failover reports.
+const excusedByFailover = "failover"
+
+// Why a guest that is off although it should run does not count as down.
+const (
+	reasonNoAlertTag  faults.Reason = "it has the tag no-alert"
+	reasonHasProcess  faults.Reason = "its process runs, and Proxmox VE has an old status"
+	reasonNodeStarts  faults.Reason = "its node has booted less than 15 minutes ago, and still runs a task, such as Start all"
+	reasonInFailover  faults.Reason = "the alert about its failover reports it"
+	reasonUnconfirmed faults.Reason = "it has been seen off for less than 30 s"
+)
+
+var (
+	guestDown = NewGauge("quorate_guest_down",
+		"1 for a guest that has been in quorate_guest_off_timestamp_seconds for 30 s, with the cause ha, onboot, oom_kill or interrupted, "+
+			"or with node_lost after a failed start on another node. 0 before and for 10 minutes after that, with the tag no-alert, and while it "+
+			"is in quorate_guest_excused. 2 in the first 90 s after its third outage, if it has not run for longer between them.", "node", "id", "name")
+	guestExcused = NewGauge("quorate_guest_excused",
+		"1 for a guest that other exporters can wrongly report as down. Either its process runs, and Proxmox VE has an old status. Or it may "+
+			"wait for its start: its node has booted less than 15 minutes ago, and still runs a task, such as Start all. "+
+			"With the reason failover, it is off and has not run since the loss of its node: see quorate_ha_failover_failed.", "id", "reason")
+)
+
+// guestFailsRepeatedly is the value of guestDown for a guest that runs between two outages.
+const guestFailsRepeatedly = 2
+
+// addGuestsDown adds the guests that should run and do not. tracked has their tags, also while the API does not answer.
+//
+// It returns the guests that still wait for their confirmation, although they have been off for longer, as after their time to start.
+func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, tracked []faults.OffGuest) (overdue outages) {
+	nodeBoots := f.By(bootTime.Name, "node")
+	ongoing := map[string]bool{}
+	boots := map[string]time.Time{}
+	for outage, since := range f.Each(guestOffAt.Name) {
+		ongoing[outage.Label("id")] = since > 0
+		if faults.Cause(outage.Label("cause")) != faults.Interrupted { // no boot starts such a guest
+			boots[outage.Label("id")] = time.Unix(int64(nodeBoots[outage.Label("node")]), 0) // 1970 if it is unknown
+		}
+	}
+	j.outages.Observe(now, ongoing, boots)
+
+	tagged := map[string]faults.Reason{}
+	failsOnNewNode := map[string]bool{}
+	for _, g := range tracked {
+		if g.NoAlert {
+			tagged[g.ID.Label()] = reasonNoAlertTag
+		}
+		failsOnNewNode[g.ID.Label()] = g.FailsOnNewNode
+	}
+	starting := f.nodesThatStartGuests(now)
+	excused := f.excusedGuests(starting)
+	for id := range excused {
+		m.Add(guestExcused, 1, id, "")
+	}
+
+	failovers := f.failovers()
+	downSince := map[string]time.Time{}
+	j.excuses = map[string]faults.Reason{}
+	overdue = outages{}
+	tasks := f.By(tasksRunning.Name, "node")
+	for outage, since := range f.Each(guestOffAt.Name) {
+		node, id := outage.Label("node"), outage.Label("id")
+		if !faults.Cause(outage.Label("cause")).IsFault() && !failsOnNewNode[id] {
+			continue
+		}
+
+		excuse := cmp.Or(tagged[id], excused[id], starting[node])
+		hasExcuse := excuse != ""
+		offFor := now.Sub(time.Unix(int64(since), 0))
+		_, knowsExcuses := tasks[node]
+		if since > 0 && offFor > faults.GuestDownDelay && !j.outages.IsConfirmed(id) && knowsExcuses && !hasExcuse {
+			overdue.note(id, node, outageOff)
+		}
+
+		isDown := j.outages.IsConfirmed(id) && !hasExcuse
+		reportedAt := cmp.Or(j.downSince[id], now)
+		mayHaveAlert := now.Sub(reportedAt) >= minGuestAlertTime // an excuse would end that alert
+		if isDown && since > 0 && !mayHaveAlert && failovers[id].explainsOutage(offFor) {
+			m.Add(guestExcused, 1, id, excusedByFailover)
+			excuse = reasonInFailover
+			isDown = false
+		}
+
+		if isDown {
+			downSince[id] = reportedAt
+		} else if since > 0 {
+			j.excuses[id] = cmp.Or(excuse, reasonUnconfirmed)
+		}
+
+		value := boolean(isDown)
+		if j.outages.FailsRepeatedly(id) && !hasExcuse { // so that the wait of its alert does not begin again
+			value = guestFailsRepeatedly
+		}
+		m.Add(guestDown, value, node, id, outage.Label("name"))
+	}
+	j.downSince = downSince
+	return overdue
+}
+
+// addExcuses adds why each guest that was off in the last scrape does not count as down, by its ID.
+func (j *CoreMetrics) addExcuses(all map[string]faults.Reason) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	maps.Copy(all, j.excuses)
+}
+
+// nodesThatStartGuests returns the nodes whose guests may wait for their turn to start, with that excuse.
+func (f MetricSet) nodesThatStartGuests(now time.Time) map[string]faults.Reason {
+	boots := f.By(bootTime.Name, "node")
+	starting := map[string]faults.Reason{}
+	for tasks, count := range f.Each(tasksRunning.Name) {
+		node := tasks.Label("node")
+		if boot, known := boots[node]; known && cluster.StartsGuests(now.Sub(time.Unix(int64(boot), 0)), count > 0) {
+			starting[node] = reasonNodeStarts
+		}
+	}
+	return starting
+}
+
+// excusedGuests returns, by ID, the excuses of the guests that have a process despite their status, or are on one of the nodes in starting.
+func (f MetricSet) excusedGuests(starting map[string]faults.Reason) map[string]faults.Reason {
+	excused := map[string]faults.Reason{}
+	for g, hasProcess := range f.Each(guestProcessUp.Name) {
+		if hasProcess == 1 {
+			excused[g.Label("id")] = reasonHasProcess
+		}
+	}
+
+	for g := range f.Each(pveOnBoot.Name) { // it has each guest of the node, also without the API
+		if excuse, isStarting := starting[g.Label("node")]; isStarting {
+			excused[g.Label("id")] = excuse
+		}
+	}
+	return excused
+}
