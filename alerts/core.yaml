@@ -926,22 +926,27 @@ groups:
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
       # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself,
       # or was started again without its flags, so that it reads no cluster.
+      # The value is -2 if the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk.
       # The last two lines add up shorter outages that follow each other. One outage gives them at most 8 samples.
       - alert: ClusterUnreachable
         expr: |
           max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
-            or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
-            or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) <= 0
+            or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) - 2 unless on (instance) pve_cluster_quorum
+            or 0 * last_over_time(pve_cluster_quorum[1d]) - 2 unless on () pve_cluster_quorum) <= 0
           or 0 * (count_over_time((
             max by (cluster) ((quorate_remote_up or up) and on (job) last_over_time(pve_cluster_quorum[2m])) == 0)[6m:15s]) > 10)
         for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: >-
-            {{ if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
+            {{ if eq $value -2.0 }}Prometheus has no data of the cluster
+            {{- else if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
           description: >-
-            {{ if lt $value 0.0 -}}
+            {{ if eq $value -2.0 -}}
+            Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored.
+            First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.
+            {{- else if lt $value 0.0 -}}
             The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
             First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster if you have several.
             Or start its container. If it runs, see the page Targets of Prometheus.
