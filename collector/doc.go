@@ -8,8 +8,9 @@
 //
 //	ceph.go, ha.go, ...       a collector; further parts begin with its name, as in ceph_osd.go
 //	remote*.go                what the collectors add with only a token
-//	state_*.go                read gathered metrics back, as a cluster.State
-//	faults*.go, core_metrics*.go     derive metrics from these: the faults, and the series that alerts/core.yaml reads
+//	metric_set.go, state_*.go read gathered metrics back, as a MetricSet and as a cluster.State
+//	faults*.go                derive the faults from these
+//	core_metrics*.go          derive the series that alerts/core.yaml reads
 //	scrape_*.go               run a scrape, and hold and reduce its metrics
 //	last_answer.go            what an exporter with only a token knew when a node last answered
 //	collector.go              lists the collectors and their sources

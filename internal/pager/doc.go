@@ -6,16 +6,14 @@
 //
 //	exporters -> Prometheus -> Alertmanager -> relay -> mail, chat services, webhooks
 //	                 ^              ^
-//	                 +--- client ---+  <- status, history, silence, drills, the status page, the relay
+//	                 +---- prom ----+  <- status, history, silence, drills, the status page, the relay
 //
 // The parts are:
 //
 //   - install generates the configuration files and systemd units.
-//   - relay writes the text of each message and delivers it.
-//   - client is the only client of Prometheus and Alertmanager.
-//   - remote finds a pager in the cluster, and connects the client to it through SSH.
-//   - history reads from Prometheus what has happened.
+//   - relay writes the text of each message, and sends it with package notify.
+//   - remote finds a pager in the cluster, and connects a prom.Client to it through SSH.
 //   - selftest sends a test alert through one pager.
 //
-// The relay, the client and history run in services that must not run commands on nodes, so they do not import package nodes.
+// The relay is a service that must not run commands on nodes, so it does not import package nodes.
 package pager

@@ -145,7 +145,8 @@ func TestAnIncidentStaysOpenUntilTheFaultIsKnownToBeOver(t *testing.T) {
 			service, l := newPagerDutyLab(t, ""), newEndLab(t)
 			transport := &http.Transport{TLSClientConfig: &tls.Config{}} // without it, HTTP/2 would also register https
 			transport.RegisterProtocol("https", service.relay.Client.Transport)
-			l.relay.Client, l.relay.Notify = &http.Client{Transport: transport}, service.relay.Notify
+			l.relay.sender.Client = &http.Client{Transport: transport}
+			l.relay.Notify = service.relay.Notify
 			l.send("firing " + in.alert + " pve3")
 
 			in.hideRepair(l)
