@@ -162,7 +162,7 @@ func TestCIRunsEachPackageOnce(t *testing.T) {
 		t.Fatalf("go list found no package: %v", err)
 	}
 
-	for _, stages := range [][]string{{"long-touched"}, {"long-related"}, {"long-sample"}, {"slow-model", "slow-provisioning", "slow-others"}} {
+	for _, stages := range [][]string{{"long-touched"}, {"long-sample"}, {"slow-model", "slow-provisioning", "slow-others"}} {
 		runs := map[string]int{}
 		for word := range strings.FieldsSeq(commandsOf(t, append(stages, "core-tests")...)) {
 			runs[strings.Trim(word, "'")]++

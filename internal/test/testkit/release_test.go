@@ -144,9 +144,8 @@ func TestTheListsOfCINameSubjectsAndPathsThatExist(t *testing.T) {
 	}
 
 	packages := linesOfCI(t, "slow-tests")
-	for i, fields := range packages {
+	for _, fields := range packages {
 		wantPath(fields[0])
-		packages[i] = fields[:2] // a third word is no subject
 	}
 	for _, fields := range slices.Concat(packages, linesOfCI(t, "release-tests/*")) {
 		for subject := range strings.SplitSeq(fields[len(fields)-1], ",") {
