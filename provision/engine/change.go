@@ -52,6 +52,9 @@ type Change struct {
 	// Effect says what the change can do to a cluster that is in use. It is nil if the change is harmless.
 	Effect *Effect `json:"-"`
 
+	// AddsNode is true if Node is a member of the cluster only after the change. Unlike an Effect, that needs no confirmed plan.
+	AddsNode bool `json:"-"`
+
 	// IsStaged is true if the change takes effect only with the next one that is not staged, and is undone if that fails. Do must undo
 	// the staged changes if the run is stopped.
 	IsStaged bool `json:"-"`

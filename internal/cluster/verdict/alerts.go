@@ -235,12 +235,18 @@ func withGuestName(summary string, g cluster.Guest) string {
 
 // alertSection counts the alerts that fire. It lists the inhibited ones, because the problems do not name them.
 func alertSection(s cluster.State) Section {
-	c := Section{Title: "Alerts", Severity: cluster.OK}
+	section, _, _ := describeAlerts(s)
+	return section
+}
+
+// describeAlerts returns the section of the alerts, and the two parts of its text.
+func describeAlerts(s cluster.State) (c Section, count string, notes []string) {
+	c = Section{Title: "Alerts", Severity: cluster.OK}
 	switch {
 	case s.Unread[cluster.PartPager] != nil, s.Unread[cluster.PartAlerts] != nil:
-		return Section{Title: c.Title, Severity: cluster.Unknown, Text: "unknown"}
+		return Section{Title: c.Title, Severity: cluster.Unknown, Text: "unknown"}, "unknown", nil
 	case s.AlertState == nil:
-		return Section{}
+		return Section{}, "", nil
 	}
 
 	var firing, silenced int
@@ -259,13 +265,14 @@ func alertSection(s cluster.State) Section {
 		}
 	}
 
-	c.Text = fmt.Sprintf("%d firing", firing)
+	count = fmt.Sprintf("%d firing", firing)
 	if silenced > 0 {
-		c.Text += fmt.Sprintf(", %d of them silenced", silenced)
+		notes = append(notes, fmt.Sprintf("%d of them silenced", silenced))
 	}
 	if s.AlertState.Node != "" {
-		c.Text += ", read from " + s.AlertState.Node
+		notes = append(notes, "read from "+s.AlertState.Node)
 	}
+	c.Text = strings.Join(append([]string{count}, notes...), ", ")
 	if s.AlertState.Broken != "" {
 		c.Severity = cluster.Worst(c.Severity, cluster.Unknown)
 	}
@@ -274,7 +281,7 @@ func alertSection(s cluster.State) Section {
 		slices.Sort(inhibited)
 		c.Lines = append(c.Lines, Line{cluster.Info, "inhibited", strings.Join(slices.Compact(inhibited), ", ")})
 	}
-	return c
+	return c, count, notes
 }
 
 // addForecastAlert merges an alert about a forecast into its risk, or adds a new risk. Unlike other alerts, it does not turn the risk into

@@ -300,7 +300,9 @@ func noteLines(losses []forecast.Loss) (lines []Line) {
 }
 
 func alertTile(s cluster.State) Tile {
-	t := newTile(alertSection(s))
-	t.Value, t.Note, _ = strings.Cut(t.Text, ", ")
+	section, count, notes := describeAlerts(s)
+	t := newTile(section)
+	t.Value = count
+	t.Note = strings.Join(notes, ", ")
 	return t
 }

@@ -105,6 +105,7 @@ func waitForAllOnline(o *op.Op) error {
 func PlanJoin(o *op.Op, m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
 	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(nodeLinks(o.Env, n)), Action: engine.Create, Risk: engine.Low}
 	c.Text = "join the cluster"
+	c.AddsNode = true
 	c = op.WithDetails(c, c.To)
 	c.Do = o.Do(func(o *op.Op) error { return joinNode(o, n, listed) })
 	if listed {

@@ -152,7 +152,7 @@ func (c *comparison) readLive(withNeeds bool) (err error) {
 	// A rule can prefer a node that the plan joins.
 	live.Nodes = slices.Clone(live.Nodes)
 	for _, change := range c.Planned {
-		if _, isMember := live.Node(change.Node); change.Step == "join" && change.Node != "" && !isMember {
+		if _, isMember := live.Node(change.Node); change.AddsNode && !isMember {
 			live.Nodes = append(live.Nodes, cluster.Node{Name: change.Node, Online: true})
 		}
 	}
