@@ -56,6 +56,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 
 	addSourceFlags(c, &p.Sources)
 	addCollectorFlags(c, p)
+	c.Flag("watch.file", "Set by `quorate connect`.").Hidden().Envar(exporter.WatchVariable).StringVar(&p.WatchFile)
 	c.Flag(strings.TrimPrefix(exporter.HalfFlag, "--"), "Set by the program itself.").Hidden().StringVar(&p.Half)
 
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {

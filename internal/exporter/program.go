@@ -49,6 +49,7 @@ type Program struct {
 	Prometheus             string // URL, for the events and alerts of the status page
 	Alertmanager           string // URL, for the silences of the status page; "" for none
 	PagerUnit              string // unit file that exists if this node has a pager; "" if Prometheus is the user's own
+	WatchFile              string // has the alertpath.Settings; "" for none
 	Half                   string // value of HalfFlag
 
 	StateDirGiven bool                   // the user set the flag of the state directory; an empty one turns the default off
@@ -202,6 +203,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		return nil, nil, err
 	}
 
+	settings := p.readWatchSettings(log)
 	src.IsOpen = p.isOpenUnasked(src.Certificate != nil, packaging.DropInFile) // only a node has that source
 	exporter, err := p.Exporter(src, log)
 	if err != nil {
@@ -229,6 +231,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		PVE:            page,
 		History:        p.recentHistory(root, id),
 		Alerts:         p.alertFinder(root),
+		AlertPath:      p.watchAlertPath(src, settings, id, log.With("component", "watch")),
 		API:            api,
 		Operations:     operationsFrom(root),
 		DefaultTimeout: p.DefaultTimeout,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
@@ -50,9 +51,10 @@ type Config struct {
 // Sources has the open sources of one of the two processes.
 type Sources struct {
 	collector.Sources
-	Statuses map[string][]func() source.Status // by collector
-	remote   pve.API                           // nil unless the exporter is remote
-	loops    []func(context.Context) error
+	Statuses  map[string][]func() source.Status // by collector
+	remote    pve.API                           // nil unless the exporter is remote
+	loops     []func(context.Context) error
+	alertPath store.Record
 
 	skipsSMART     bool
 	skipsNodeFacts bool
@@ -155,6 +157,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	}
 
 	kept := f.openStore(ctx, s, root, log.With("component", "faults"))
+	s.alertPath = kept.AlertPath()
 	s.openAlertsFile(ctx, kept, root, log.With("component", "alerts"))
 	if s.Tasks != nil {
 		if err := f.openBackups(ctx, s, kept, root, log.With("component", "backups")); err != nil {

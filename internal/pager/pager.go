@@ -61,6 +61,9 @@ const (
 	QuorumAlert      = "ClusterQuorumLost"
 )
 
+// MonitoringAlert has no rule. An exporter posts it to Alertmanager if no other alert can get there.
+const MonitoringAlert = "QuorateMonitoringBroken"
+
 // The names of the receivers in the configuration of the pager's Alertmanager.
 const (
 	PageReceiver      = "page"      // critical alerts, which should wake somebody

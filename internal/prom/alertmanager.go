@@ -109,9 +109,11 @@ func (p Client) Status(ctx context.Context) (Status, error) {
 type NewAlert struct {
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
+	StartsAt    time.Time         `json:"startsAt,omitzero"`
+	EndsAt      time.Time         `json:"endsAt,omitzero"`
 }
 
-// SendAlert posts an alert to Alertmanager. The alert ends after Alertmanager's resolve_timeout, by default 5 minutes.
+// SendAlert posts an alert to Alertmanager. Without EndsAt, it ends after Alertmanager's resolve_timeout, by default 5 minutes.
 func (p Client) SendAlert(ctx context.Context, a NewAlert) error {
 	alertmanager, err := p.alertmanager(p.limits())
 	if err != nil {

@@ -20,15 +20,6 @@ func (p program) metrics(ctx context.Context) (collector.MetricSet, error) {
 	return families, nil
 }
 
-// PrometheusMetrics returns the metrics of Prometheus about itself.
-func (p Client) PrometheusMetrics(ctx context.Context) (collector.MetricSet, error) {
-	prometheus, err := p.program("Prometheus", p.Prometheus, p.limits())
-	if err != nil {
-		return nil, err
-	}
-	return prometheus.metrics(ctx)
-}
-
 // AlertmanagerMetrics returns the metrics of Alertmanager about itself.
 func (p Client) AlertmanagerMetrics(ctx context.Context) (collector.MetricSet, error) {
 	alertmanager, err := p.alertmanager(p.limits())

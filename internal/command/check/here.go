@@ -92,12 +92,20 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the Ceph collector reports an unreadable key
 	}
 
+	isRunningRemote := running != nil && running.isRemote()
+	if p.Sources.IsRemote() || isRunningRemote {
+		r.Items = withRemoteAdvice(r.Items)
+	}
+	if running != nil {
+		r.Items = exporters.withAlertPath(ctx, address, r.Items)
+	}
+
 	if p.Sources.IsRemote() {
-		r.Items = slices.Concat(withRemoteAdvice(r.Items), checkRemote(ctx, p, client, m, log), running.nodeFailures())
+		r.Items = slices.Concat(r.Items, checkRemote(ctx, p, client, m, log), running.nodeFailures())
 		return r, nil
 	}
-	if running != nil && running.isRemote() {
-		r.Items = append(withRemoteAdvice(r.Items), running.nodeFailures()...)
+	if isRunningRemote {
+		r.Items = append(r.Items, running.nodeFailures()...)
 		if !node {
 			r.Items = append(r.Items, running.remoteItems()...)
 			return r, nil
@@ -248,7 +256,7 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 // checkScraped checks that a Prometheus has scraped the exporter recently. The exporter's /-/scraped has the time and the client of that
 // scrape.
 func (e Exporters) checkScraped(ctx context.Context, address string, mayBeUnscraped bool) Item {
-	i := Item{Name: "Prometheus", State: Unknown}
+	i := Item{Name: scrapedItem, State: Unknown}
 	text, _, err := e.fetch(ctx, address, "/-/scraped")
 	if err != nil {
 		i.Found = err.Error()

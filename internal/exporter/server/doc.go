@@ -1,5 +1,5 @@
 // Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /prometheus, /alerts, /story, /-/healthy, /-/ready,
-// /-/scraped, /-/status, /runbooks/, /docs/ and the status page at /. It has the routes, and the limits for connections, logins, time
+// /-/scraped, /-/alert-path, /-/status, /runbooks/, /docs/ and the status page at /. It has the routes, and the limits for connections, logins, time
 // and memory. Package statuspage makes the content of /, /story and /-/status, and package pvepage that of /pve.
 //
 // # A scrape

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
@@ -16,6 +17,7 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/exporter/statuspage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
@@ -34,6 +36,8 @@ type Config struct {
 	History *history.Recent     // events and charts for the status page
 	Alerts  *prom.Finder        // reads the alerts of a pager; with nil, no page shows alerts
 	API     pve.API             // for tasks and migrations; with nil, only this node's migrations are shown
+
+	AlertPath *alertpath.Watch // nil if the exporter does not watch Prometheus
 
 	Operations func(context.Context) ([]progress.Record, error) // running operations for the status page; may be nil
 
@@ -91,6 +95,10 @@ func New(cfg Config) (*Server, error) {
 			fmt.Fprintln(w, *last) // time and address
 		}
 	})
+	mux.HandleFunc("GET "+alertpath.Path, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(cfg.AlertPath.Answer()) // fails only if the client has gone
+	})
 
 	if cfg.PVE != nil {
 		mux.Handle("GET /pve", s.share(cfg.PVE))
@@ -104,6 +112,7 @@ func New(cfg Config) (*Server, error) {
 		History:       cfg.History,
 		Alerts:        cfg.Alerts,
 		API:           cfg.API,
+		AlertPath:     cfg.AlertPath,
 		Operations:    cfg.Operations,
 		HasLocalPager: cfg.Prometheus != "",
 		Started:       cfg.Started,
@@ -199,6 +208,9 @@ func (s *Server) recordScrape(h http.Handler) http.Handler {
 			s.lastScrape.Store(&timeAndHost)
 			if s.cfg.Alerts != nil {
 				s.cfg.Alerts.ScrapedBy(host)
+			}
+			if s.cfg.AlertPath != nil {
+				defer func() { s.cfg.AlertPath.Scraped(time.Now()) }() // Prometheus has the values only after the answer
 			}
 		}
 		h.ServeHTTP(w, r)

@@ -75,6 +75,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			if awaitsAlerts {
 				v.setAlertsLoading()
 			}
+			v.Monitoring = h.cfg.AlertPath.Answer().Fault
 			v.Cluster = name
 			v.Version = h.cfg.Version
 			v.Operations = running

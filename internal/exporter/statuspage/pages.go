@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/prom"
@@ -20,6 +21,8 @@ type Config struct {
 	History *history.Recent // events and charts
 	Alerts  *prom.Finder    // reads the alerts of a pager; with nil, no page shows alerts
 	API     pve.API         // for tasks and migrations; with nil, only this node's migrations are shown
+
+	AlertPath *alertpath.Watch // nil if the exporter does not watch Prometheus
 
 	Operations func(context.Context) ([]progress.Record, error) // reads the running operations; may be nil
 

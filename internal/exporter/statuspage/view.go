@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -22,6 +23,7 @@ type view struct {
 	Remote        bool // the exporter is not on a node
 	At            time.Time
 	Version       string
+	Monitoring    *alertpath.Fault // why no alert can get out, or nil
 	Operations    operations
 	Migrations    migrations
 	Problems      []cluster.Problem
@@ -42,7 +44,15 @@ type view struct {
 	disks []cluster.Disk
 }
 
-// Verdict returns the words of the headline.
+// Headline returns the Verdict, after a fault of the monitoring.
+func (v view) Headline() string {
+	if v.Monitoring != nil {
+		return "MONITORING BROKEN; cluster " + v.Verdict()
+	}
+	return v.Verdict()
+}
+
+// Verdict returns the words of the headline about the cluster.
 func (v view) Verdict() string {
 	switch {
 	case len(v.Problems) > 0:
@@ -85,6 +95,9 @@ func (v view) Worst() cluster.Severity {
 	}
 	if v.warnings() > 0 {
 		worst = cluster.Warning
+	}
+	if v.Monitoring != nil {
+		worst = cluster.Critical
 	}
 	for _, p := range v.Problems {
 		worst = cluster.Worst(worst, p.Severity)

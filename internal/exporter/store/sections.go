@@ -26,6 +26,7 @@ const (
 	guestOwners  = "owners"
 	alertsFile   = "alertsFile"
 	lastAnswer   = "lastAnswer"
+	alertPath    = "alertPath"
 )
 
 // A restorable is a part that exists before its state is read. After an error of Restore, it must work without that state.
@@ -118,6 +119,9 @@ func (s *Store) Record(name string) Record { return Record{store: s, section: s.
 
 // AlertsFile returns the Record of the last good alerts file.
 func (s *Store) AlertsFile() Record { return s.Record(alertsFile) }
+
+// AlertPath returns the Record of the watch over Prometheus and Alertmanager.
+func (s *Store) AlertPath() Record { return s.Record(alertPath) }
 
 // IsLasting reports whether the record survives a restart. It does not without a state directory.
 func (r Record) IsLasting() bool { return r.store.write != nil }

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net"
 	"net/url"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
@@ -73,26 +71,10 @@ func (d deliveryCheck) checkEach(ctx context.Context, p prom.Client, all []*url.
 
 	for _, address := range all {
 		var same bool
-		p.Alertmanager, same = addressFromHere(*address, p.Prometheus)
+		p.Alertmanager, same = p.AddressFromHere(*address)
 		items = append(items, d.checkAlertmanager(ctx, p, same)...)
 	}
 	return items
-}
-
-func isLoopback(u *url.URL) bool {
-	ip := net.ParseIP(u.Hostname())
-	return strings.EqualFold(u.Hostname(), "localhost") || ip.IsLoopback() || ip.IsUnspecified()
-}
-
-// addressFromHere converts the address that Prometheus has for an Alertmanager to one that works from this machine. If Prometheus runs
-// elsewhere and uses a loopback address, the host of Prometheus replaces it, and same is false.
-func addressFromHere(alertmanager url.URL, prometheus string) (address string, same bool) {
-	machine, err := url.Parse(prom.WithoutLogin(prometheus))
-	if err != nil || isLoopback(machine) || !isLoopback(&alertmanager) {
-		return alertmanager.String(), true
-	}
-	alertmanager.Host = net.JoinHostPort(machine.Hostname(), alertmanager.Port())
-	return alertmanager.String(), false
 }
 
 // checkAlertmanager checks the routes, inhibitions, receivers and deliveries of the Alertmanager of p. If mustListen is set, a refused

@@ -23,7 +23,7 @@ func checkLogins(ctx context.Context, p prom.Client, all []*url.URL) (items []ch
 	for _, address := range all {
 		entries := bundle.AlertmanagerEntries(config, func(target string) bool { return target == address.Host })
 		var same bool
-		if p.Alertmanager, same = addressFromHere(*address, p.Prometheus); !same || entries == nil || slices.ContainsFunc(entries, hasLogin) {
+		if p.Alertmanager, same = p.AddressFromHere(*address); !same || entries == nil || slices.ContainsFunc(entries, hasLogin) {
 			continue
 		}
 		if _, err := p.Status(ctx); prom.HasStatus(err, http.StatusUnauthorized) {

@@ -357,14 +357,14 @@ func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {
 }
 
 func TestLoopbackMeansTheMachineOfPrometheus(t *testing.T) {
-	got, same := addressFromHere(url.URL{Scheme: "http", Host: "localhost:9093"}, "https://me:secret@mon.example/prometheus")
+	got, same := prom.Direct("https://me:secret@mon.example/prometheus", "").AddressFromHere(url.URL{Scheme: "http", Host: "localhost:9093"})
 	if got != "http://mon.example:9093" || same {
 		t.Errorf("got %s, %v", got, same)
 	}
 }
 
 func TestHostsInURLsAreComparedWithoutCase(t *testing.T) {
-	if got, _ := addressFromHere(url.URL{Scheme: "http", Host: "LocalHost:9093"}, "http://mon.example"); got != "http://mon.example:9093" {
+	if got, _ := prom.Direct("http://mon.example", "").AddressFromHere(url.URL{Scheme: "http", Host: "LocalHost:9093"}); got != "http://mon.example:9093" {
 		t.Errorf("the Alertmanager is at %s", got)
 	}
 

@@ -278,8 +278,12 @@ func checkEvaluation(ctx context.Context, p prom.Client, rules []rule) []check.I
 	const name = "evaluation"
 	failing, items := failingRules(ctx, p, rules, name)
 	if len(failing) > 0 {
+		repair := "remove targets and rules that exist twice, or raise the limit that the error names"
+		if strings.HasPrefix(failing[0].LastError, "write to WAL") { // the words of Prometheus
+			repair = "Prometheus cannot write to its disk: run `df -h` on its machine, and free some space"
+		}
 		items = append(items, failed(name, fmt.Sprintf("%s failing, such as %s: %s", human.Count(len(failing), "rule"), failing[0].Name, failing[0].LastError),
-			"remove targets and rules that exist twice, or raise the limit that the error names; "+prom.WithoutLogin(p.Prometheus)+"/rules shows all errors"))
+			repair+"; "+prom.WithoutLogin(p.Prometheus)+"/rules shows all errors"))
 	}
 	return orGood(items, name, "no rule of Quorate fails")
 }

@@ -20,10 +20,6 @@ const (
 	resendTime = time.Minute + maxInterval + 15*time.Second
 )
 
-// sendCounts has the counters of Prometheus for one Alertmanager, since its start. Whether they count requests or alerts, and whether sent
-// includes the failed ones, depends on its version.
-type sendCounts struct{ sent, failed float64 }
-
 // checkSending finds each Alertmanager to which Prometheus fails to send its alerts, for example with a wrong password. An old failure
 // proves nothing, so after one, it waits for the next attempt.
 func checkSending(ctx context.Context, p prom.Client, all []*url.URL, show func(string)) (items []check.Item) {
@@ -33,7 +29,7 @@ func checkSending(ctx context.Context, p prom.Client, all []*url.URL, show func(
 	}
 	var suspects []string
 	for _, address := range all {
-		if key := address.String(); before[key].failed > 0 && !slices.Contains(suspects, key) {
+		if key := address.String(); before[key].Failed > 0 && !slices.Contains(suspects, key) {
 			suspects = append(suspects, key)
 		}
 	}
@@ -52,27 +48,27 @@ func checkSending(ctx context.Context, p prom.Client, all []*url.URL, show func(
 }
 
 // judgeSending compares the counters of an Alertmanager before and after the wait. It returns nothing if an attempt has succeeded.
-func judgeSending(address string, before, after sendCounts) []check.Item {
+func judgeSending(address string, before, after prom.SendCounts) []check.Item {
 	const repair = "correct the address, TLS or login that the log of Prometheus names, and reload it"
 	const unlessGone = "unless the cause is gone, " + repair + "; a restart of Prometheus resets its counters"
 	earlier := " attempts to send them to " + address + " have failed since Prometheus started, and no firing alert has tested that again"
 
 	switch {
-	case after.failed > before.failed:
+	case after.Failed > before.Failed:
 		return []check.Item{failed(sendingItem, "Prometheus fails to send them to "+address, repair)}
-	case after.failed < before.failed:
+	case after.Failed < before.Failed:
 		return []check.Item{unknown(sendingItem, "some have failed, and Prometheus has reset its counters during the check", runAgain)}
-	case after.sent > before.sent:
+	case after.Sent > before.Sent:
 		return nil
-	case after.failed > after.sent/2:
+	case after.Failed > after.Sent/2:
 		return []check.Item{warning(sendingItem, "most"+earlier, unlessGone)}
 	}
 	return []check.Item{untested(sendingItem, "some"+earlier, unlessGone)}
 }
 
 // awaitAttempts returns the counters once they have changed for each of the addresses, or no attempt can be expected.
-func awaitAttempts(ctx context.Context, p prom.Client, addresses []string, before map[string]sendCounts, show func(string)) (
-	after map[string]sendCounts, err error,
+func awaitAttempts(ctx context.Context, p prom.Client, addresses []string, before map[string]prom.SendCounts, show func(string)) (
+	after map[string]prom.SendCounts, err error,
 ) {
 	poll := wait.Poll{What: "Prometheus", Limit: resendTime, Show: show}
 	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
@@ -92,18 +88,7 @@ func awaitAttempts(ctx context.Context, p prom.Client, addresses []string, befor
 	return after, err
 }
 
-// readSendCounts returns the counters by the base URL of each Alertmanager. Prometheus 2.42 keeps those of URLs that it no longer uses.
-func readSendCounts(ctx context.Context, p prom.Client) (map[string]sendCounts, error) {
-	metrics, err := p.PrometheusMetrics(ctx)
-	if err != nil {
-		return nil, err
-	}
-	sent := metrics.By("prometheus_notifications_sent_total", "alertmanager")
-	counts := map[string]sendCounts{}
-	for address, failed := range metrics.By("prometheus_notifications_errors_total", "alertmanager") {
-		if u, err := url.Parse(address); err == nil {
-			counts[prom.AlertmanagerBase(u).String()] = sendCounts{sent[address], failed}
-		}
-	}
-	return counts, nil
+func readSendCounts(ctx context.Context, p prom.Client) (map[string]prom.SendCounts, error) {
+	state, err := p.AlertingState(ctx)
+	return state.Sends, err
 }

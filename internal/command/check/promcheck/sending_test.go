@@ -40,7 +40,7 @@ func TestTheCheckSeesWhatAlertmanagerRejects(t *testing.T) {
 	run := func() []check.Item { return checkSending(t.Context(), p, must(p.Alertmanagers(t.Context())), nil) }
 	awaitFailure := func(base string) {
 		poll.Eventually(t, func() error {
-			if must(readSendCounts(t.Context(), p))[base].failed == 0 {
+			if must(readSendCounts(t.Context(), p))[base].Failed == 0 {
 				return errors.New("no attempt has failed yet for " + base)
 			}
 			return nil
@@ -61,10 +61,10 @@ func TestTheCheckSeesWhatAlertmanagerRejects(t *testing.T) {
 }
 
 func TestOldFailuresWithoutANewAttempt(t *testing.T) {
-	judge := func(before, after sendCounts) []check.Item { return judgeSending("URL", before, after) }
-	expect(t, judge(sendCounts{sent: 3, failed: 3}, sendCounts{sent: 3, failed: 3}), "warning alerts of Prometheus: most attempts")
-	expect(t, judge(sendCounts{sent: 90, failed: 3}, sendCounts{sent: 90, failed: 3}), "untested alerts of Prometheus: some attempts")
-	expect(t, judge(sendCounts{sent: 3, failed: 3}, sendCounts{sent: 9}), "unknown alerts of Prometheus: .*has reset its counters")
+	judge := func(before, after prom.SendCounts) []check.Item { return judgeSending("URL", before, after) }
+	expect(t, judge(prom.SendCounts{Sent: 3, Failed: 3}, prom.SendCounts{Sent: 3, Failed: 3}), "warning alerts of Prometheus: most attempts")
+	expect(t, judge(prom.SendCounts{Sent: 90, Failed: 3}, prom.SendCounts{Sent: 90, Failed: 3}), "untested alerts of Prometheus: some attempts")
+	expect(t, judge(prom.SendCounts{Sent: 3, Failed: 3}, prom.SendCounts{Sent: 9}), "unknown alerts of Prometheus: .*has reset its counters")
 }
 
 func TestTheCheckWaitsOnlyIfThatCanTellMore(t *testing.T) {

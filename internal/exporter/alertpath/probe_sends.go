@@ -1,0 +1,46 @@
+package alertpath
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/prom"
+)
+
+// resendTime is how long Prometheus can take to send a firing alert again: its delay of a minute, and one interval of the rule.
+const resendTime = 135 * time.Second
+
+// A sendTracker follows the attempts of Prometheus to send alerts. It makes none while no alert fires.
+type sendTracker struct {
+	counts map[string]prom.SendCounts // by Alertmanager; nil before the first reading
+	readAt time.Time
+
+	failedAt     time.Time // when the last attempt was seen to fail, or zero
+	hasSucceeded bool      // the last attempt has reached an Alertmanager
+}
+
+// judge compares the counters with the last ones. A fault that was reported ends only with a success, or with a restart of Prometheus.
+func (s *sendTracker) judge(now time.Time, counts map[string]prom.SendCounts, isReported bool) finding {
+	var hasFailed, hasSent, hasEverFailed bool
+	for address, after := range counts {
+		before, isKnown := s.counts[address]
+		hasEverFailed = hasEverFailed || after.Failed > 0
+		hasFailed = hasFailed || isKnown && after.Failed > before.Failed
+		hasSent = hasSent || isKnown && after.Failed == before.Failed && after.Sent > before.Sent
+	}
+	age := now.Sub(s.readAt)
+	s.counts = counts
+	s.readAt = now
+
+	switch {
+	case hasSent, !hasEverFailed:
+		s.failedAt = time.Time{}
+		s.hasSucceeded = hasSent
+	case hasFailed:
+		s.failedAt = now
+		s.hasSucceeded = false
+		return finding{code: SendsFail, age: min(age, idleInterval)}
+	case isReported && !s.hasSucceeded, now.Sub(s.failedAt) < resendTime:
+		return finding{code: SendsFail, isHeld: true}
+	}
+	return finding{}
+}
