@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/mail"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -45,11 +46,17 @@ type reporter struct {
 
 func newReporter(cfg Config, m *memory) *reporter {
 	stack := cfg.Settings.Stack
+	var proxy *url.URL
+	if stack.Proxy != "" {
+		proxy, _ = url.Parse(stack.Proxy) // Alertmanager has accepted it
+	}
+	from := mail.Address{Address: "root@" + cmp.Or(stack.FullName, stack.Machine)}
+
 	r := &reporter{
 		cfg:    cfg,
 		memory: m,
 		client: newClient(cfg),
-		sender: &notify.Sender{Client: notify.NewClient(nil), From: mail.Address{Address: "root@" + stack.Machine}, FullName: stack.Machine},
+		sender: &notify.Sender{Client: notify.NewClient(proxy), From: from, FullName: stack.FullName},
 		fault:  m.Reported,
 	}
 	for _, a := range notify.ParseInstalled(strings.Join(stack.Addresses, "\n")) {

@@ -21,7 +21,8 @@ type Settings struct {
 
 // A Stack is the part of the Settings that all exporters of a machine share.
 type Stack struct {
-	Machine string `json:"machine"` // its host name
+	Machine  string `json:"machine"`            // its host name
+	FullName string `json:"fullName,omitempty"` // with its domain, for mail
 
 	PrometheusUnit string `json:"prometheusUnit,omitempty"` // "" if Prometheus runs elsewhere
 	DataDir        string `json:"dataDir,omitempty"`        // of Prometheus; "" if it is unknown
@@ -32,6 +33,7 @@ type Stack struct {
 	Receiver         string `json:"receiver,omitempty"`        // of critical alerts; "" if the user's routes send them
 
 	Addresses []string `json:"addresses,omitempty"` // lines of a notify file
+	Proxy     string   `json:"proxy,omitempty"`     // the URL of the HTTP proxy with which Alertmanager reaches them
 }
 
 // Text returns the content of the file.
