@@ -30,7 +30,7 @@ func (r *Run) remove(ctx context.Context) error {
 		return err
 	}
 
-	monitoring, err := stack.Open(ctx, r.Machine, stack.Settings{Cluster: i.record.Cluster, Port: i.record.Port, Remove: true, Redact: r.Redact})
+	monitoring, err := stack.OpenRemoval(ctx, r.Machine, stack.Settings{Cluster: i.record.Cluster, Port: i.record.Port, Redact: r.Redact})
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (r *Run) remove(ctx context.Context) error {
 	}
 
 	// Prometheus goes first, so that it sends no alert about the exporter.
-	steps := inOrder(append(monitoring.RemoveSteps(), r.exporterRemoval(*i), token, r.recordRemoval(*i, len(all) == 1)))
+	steps := inOrder(append(monitoring.Steps(), r.exporterRemoval(*i), token, r.recordRemoval(*i, len(all) == 1)))
 	plan, err := r.confirm(ctx, i.record.Cluster, steps)
 	if err != nil {
 		return err
@@ -109,10 +109,10 @@ func (r *Run) exporterRemoval(i instance) engine.Step {
 
 		var changes []engine.Change
 		if unit.Enabled && !was.Enabled {
-			changes = append(changes, r.systemctl("disable", i.unit()))
+			changes = append(changes, r.Machine.UnitChange(i.unit(), "disable "+i.unit(), []string{"disable"}))
 		}
 		if !was.Active && (unit.Active || r.Machine.Exists(i.dropIn())) { // a unit that restarts again and again is not active
-			changes = append(changes, r.systemctl("stop", i.unit()))
+			changes = append(changes, r.Machine.UnitChange(i.unit(), "stop "+i.unit(), []string{"stop"}))
 		}
 
 		files, err := r.planOldFiles(i)
@@ -125,13 +125,6 @@ func (r *Run) exporterRemoval(i instance) engine.Step {
 		}
 		return changes, nil
 	}}
-}
-
-func (r *Run) systemctl(verb, unit string) engine.Change {
-	return machine.Change(verb+"/"+unit, verb+" "+unit, func(ctx context.Context) error {
-		_, err := r.Machine.Run(ctx, "systemctl", verb, unit)
-		return err
-	})
 }
 
 // planOldFiles plans to restore the files that an instance had, and to remove the others. The flags come first, because they name them.
@@ -162,21 +155,10 @@ func (r *Run) planOldFiles(i instance) (changes []engine.Change, _ error) {
 
 // reloadOldUnit returns the change that makes systemd forget the drop-in, and restarts an instance that ran before the first run.
 func (r *Run) reloadOldUnit(i instance) engine.Change {
-	text := "reload systemd"
-	commands := [][]string{{"systemctl", "daemon-reload"}}
 	if i.record.Before.Active {
-		text = "restart " + i.unit() + " with its old files"
-		commands = append(commands, []string{"systemctl", "restart", i.unit()})
+		return r.Machine.UnitChange(i.unit(), "restart "+i.unit()+" with its old files", []string{machine.DaemonReload, "restart"}, i.unit())
 	}
-
-	return machine.Change("unit/"+i.unit(), text, func(ctx context.Context) error {
-		for _, argv := range commands {
-			if _, err := r.Machine.Run(ctx, argv...); err != nil {
-				return err
-			}
-		}
-		return r.Machine.Unmark(i.unit())
-	})
+	return r.Machine.UnitChange(i.unit(), "reload systemd", []string{machine.DaemonReload}, i.unit())
 }
 
 // recordRemoval returns the last step of a removal. isOnly says that no other instance needs the program and the unit.

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/user"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -31,20 +33,27 @@ type Sim struct {
 	commands []string
 }
 
-// New returns a machine with systemd, and with the groups prometheus and grafana.
+// New returns a machine with systemd, and whose only group is prometheus.
 func New(t testing.TB) *Sim {
 	t.Helper()
 	s := &Sim{Systemd: "252.39-1~deb12u1", units: map[string]machine.UnitState{}}
 	s.Machine = &machine.Machine{Root: t.TempDir(), Run: s.run, Clock: wait.WallClock{}, Log: slog.New(slog.DiscardHandler)}
 
-	groups := fmt.Appendf(nil, "prometheus:x:%d:\ngrafana:x:%[1]d:\n", os.Getgid())
-	if err := s.Write(machine.File{Path: "/etc/group", Data: groups, Mode: 0o644}); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.MkdirAll(s.Path("/run/systemd/system"), 0o755); err != nil {
-		t.Fatal(err)
+	s.Groups = &machine.Groups{ByName: findGroup, ByID: findGroup}
+	for _, dir := range []string{"/etc", "/proc", "/run/systemd/system"} {
+		if err := os.MkdirAll(s.Path(dir), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return s
+}
+
+func findGroup(nameOrID string) (*user.Group, error) {
+	group := &user.Group{Name: "prometheus", Gid: strconv.Itoa(os.Getgid())}
+	if nameOrID != group.Name && nameOrID != group.Gid {
+		return nil, user.UnknownGroupError(nameOrID)
+	}
+	return group, nil
 }
 
 // SetUnit sets the state of a unit.

@@ -5,12 +5,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"github.com/quorate/quorate/internal/operation"
@@ -86,16 +84,20 @@ func (m *Machine) GroupID(name string) (int, error) {
 	if name == "" {
 		return -1, nil
 	}
-	groups, err := m.Read("/etc/group")
+	group, err := m.groups().ByName(name)
 	if err != nil {
 		return 0, err
 	}
-	for line := range strings.Lines(string(groups)) {
-		if fields := strings.Split(line, ":"); len(fields) > 2 && fields[0] == name {
-			return strconv.Atoi(fields[2])
-		}
+	return strconv.Atoi(group.Gid)
+}
+
+// GroupName returns the name of the group with an ID.
+func (m *Machine) GroupName(id uint64) (string, error) {
+	group, err := m.groups().ByID(strconv.FormatUint(id, 10))
+	if err != nil {
+		return "", err
 	}
-	return 0, fmt.Errorf("the group %s is not in /etc/group", name)
+	return group.Name, nil
 }
 
 // HasAccessOf reports whether a file exists with the wanted mode and group.

@@ -6,12 +6,14 @@ package machine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
 	"strings"
 	"time"
@@ -24,10 +26,20 @@ const StateDir = "/var/lib/quorate-connect"
 
 // A Machine is this machine, or a folder that stands for it in a test.
 type Machine struct {
-	Root  string // "" for this machine; all paths in plans and in files are without it
-	Run   Runner
-	Clock wait.Clock
-	Log   *slog.Logger
+	Root   string // "" for this machine; all paths in plans and in files are without it
+	Run    Runner
+	Groups *Groups // nil for those of this machine
+	Clock  wait.Clock
+	Log    *slog.Logger
+}
+
+// Groups finds the groups of a machine, as package os/user does.
+type Groups struct {
+	ByName, ByID func(string) (*user.Group, error)
+}
+
+func (m *Machine) groups() *Groups {
+	return cmp.Or(m.Groups, &Groups{ByName: user.LookupGroup, ByID: user.LookupGroupId})
 }
 
 // A Runner runs a program, and returns its standard output, also after an error. The arguments must contain no secret.

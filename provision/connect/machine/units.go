@@ -79,19 +79,38 @@ func (m *Machine) PlanService(ctx context.Context, unit, verb string, filesChang
 		text = "start " + unit
 		verb = "restart"
 	}
-	commands := [][]string{{"systemctl", "daemon-reload"}}
+	verbs := []string{DaemonReload, verb}
 	if !state.Enabled {
 		text = "enable and " + text
-		commands = append(commands, []string{"systemctl", "enable", unit})
+		verbs = []string{DaemonReload, "enable", verb}
 	}
-	commands = append(commands, []string{"systemctl", verb, unit})
+	return []engine.Change{m.UnitChange(unit, text, verbs, unit)}, nil
+}
 
-	return []engine.Change{Change("unit/"+unit, text, func(ctx context.Context) error {
-		for _, argv := range commands {
+// Verbs of systemctl.
+const (
+	DaemonReload = "daemon-reload"
+	// Hangup reloads a service whose unit may have no ExecReload.
+	Hangup = "kill --signal=HUP --kill-who=main"
+)
+
+// UnitChange returns the change that runs systemctl with each verb for a unit, and then removes the marks.
+func (m *Machine) UnitChange(unit, text string, verbs []string, marks ...string) engine.Change {
+	return Change("unit/"+unit, text, func(ctx context.Context) error {
+		for _, verb := range verbs {
+			argv := strings.Fields("systemctl " + verb)
+			if verb != DaemonReload {
+				argv = append(argv, unit)
+			}
 			if _, err := m.Run(ctx, argv...); err != nil {
 				return fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, unit)
 			}
 		}
-		return m.Unmark(unit)
-	})}, nil
+		for _, mark := range marks {
+			if err := m.Unmark(mark); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -110,5 +110,5 @@ func kindsOf(all []notify.Address) (kinds []string) {
 }
 
 func (s *Stack) hasHeartbeat() bool {
-	return !s.isLast() && slices.ContainsFunc(s.addresses(), notify.Address.IsHeartbeat)
+	return slices.ContainsFunc(s.addresses(), notify.Address.IsHeartbeat)
 }

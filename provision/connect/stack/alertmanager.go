@@ -21,22 +21,15 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-const (
-	alertmanagerStep = "alertmanager"
-	mailPort         = 25
-)
+const mailPort = 25
 
 var errNoAddress = errors.New("nobody would get a message, because Alertmanager has no address for the alerts of Quorate: " +
 	"add --notify, such as --notify ntfy://ntfy.sh/TOPIC")
 
-func (s *Stack) alertmanagerStep() engine.Step {
-	return engine.Step{Name: alertmanagerStep, Title: "messages", Plan: s.planAlertmanager}
-}
-
 func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
 	svc := s.alertmanager
 	if svc.owner == elsewhere {
-		return s.planAlertmanagerElsewhere()
+		return s.planElsewhere(alertmanagerStep, s.filesForAlertmanager, svc.elsewhereNote())
 	}
 	old, err := s.readConfig(svc)
 	if err != nil {
@@ -46,21 +39,15 @@ func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", svc.config, err)
 	}
-	if merged.IsSilent && !s.settings.Remove {
+	if merged.IsSilent {
 		return nil, errNoAddress
 	}
 
-	files := templateFiles(shareDir, merged.Templates, svc.unit)
-	writes, err := s.planWrites(alertmanagerStep, files)
+	writes, undo, err := s.planFiles(alertmanagerStep, templateFiles(shareDir, merged.Templates, svc.unit), svc.unit)
 	if err != nil {
 		return nil, err
 	}
-	undo, err := s.planUndo(alertmanagerStep, pathsOf(files), svc.unit)
-	if err != nil {
-		return nil, err
-	}
-
-	edit, err := s.planEdit(ctx, svc, old, merged.Text, s.describeAlertmanagerEdit(), append(merged.Notes, merged.Warnings...))
+	edit, err := s.planCheckedEdit(ctx, svc, old, merged.Text, s.describeAlertmanagerEdit(), append(merged.Notes, merged.Warnings...))
 	if err != nil {
 		return nil, err
 	}
@@ -68,13 +55,9 @@ func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	show, err := s.planShowing(merged.Text)
-	if err != nil {
-		return nil, err
-	}
 
-	changes := slices.Concat(writes, hide, s.planEndOfHeartbeat(old), edit, show, undo)
-	load, err := s.planLoad(ctx, svc, merged.Text, hasWrites(slices.Concat(writes, edit, undo)), false)
+	changes := slices.Concat(writes, hide, s.planEndOfHeartbeat(old), edit, undo)
+	load, err := s.planStart(ctx, svc, hasWrites(slices.Concat(writes, edit, undo)), false)
 	if err != nil {
 		return nil, err
 	}
@@ -83,9 +66,6 @@ func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
 }
 
 func (s *Stack) describeAlertmanagerEdit() string {
-	if s.isLast() {
-		return "remove the entries of `quorate connect`"
-	}
 	kinds := kindsOf(s.addresses())
 	if kinds == nil {
 		return "add the inhibition rules of Quorate"
@@ -95,9 +75,6 @@ func (s *Stack) describeAlertmanagerEdit() string {
 
 // alertmanagerAdvice returns the notes that each run repeats.
 func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Change, err error) {
-	if s.settings.Remove {
-		return nil, nil
-	}
 	svc := s.alertmanager
 	if lost := s.lostAddresses(); lost != nil {
 		notes = append(notes, machine.Note(svc.config, "--notify replaces the addresses of all clusters, so an earlier one for "+
@@ -137,11 +114,6 @@ func (s *Stack) noteBundleBlocks() error {
 }
 
 func (s *Stack) mergeAlertmanager(old []byte) (*ammerge.Result, error) {
-	if s.isLast() {
-		text, err := s.restoreAlertmanager(old)
-		return &ammerge.Result{Text: text}, err
-	}
-
 	choice, err := s.choice()
 	if err != nil {
 		return nil, err
@@ -209,7 +181,7 @@ func (s *Stack) planHiding(text []byte) ([]engine.Change, error) {
 	file := s.m.Path(svc.config)
 	info, err := os.Stat(file)
 	switch {
-	case s.isLast() || len(s.want.Addresses) == 0:
+	case len(s.want.Addresses) == 0:
 		return nil, nil
 	case errors.Is(err, fs.ErrNotExist): // an earlier step writes it
 	case err != nil:
@@ -237,22 +209,5 @@ func (s *Stack) planHiding(text []byte) ([]engine.Change, error) {
 			return err
 		}
 		return os.Chmod(file, before.Mode&0o700|0o040)
-	})}, nil
-}
-
-// planShowing undoes planHiding, unless the user has edited the file since then, and may have added secrets.
-func (s *Stack) planShowing(text []byte) ([]engine.Change, error) {
-	j, err := readJournal(s.m)
-	before := j.Readable
-	if err != nil || !s.isLast() || before == nil || before.Sum != checksum(text) {
-		return nil, err
-	}
-
-	file := s.m.Path(s.alertmanager.config)
-	return []engine.Change{machine.Change(s.alertmanager.config+"/mode", "restore the mode of "+s.alertmanager.config, func(context.Context) error {
-		if err := errors.Join(os.Chmod(file, before.Mode), os.Chown(file, -1, before.Group)); err != nil {
-			return err
-		}
-		return s.updateJournal(func(j *journal) { j.Readable = nil })
 	})}, nil
 }

@@ -46,12 +46,12 @@ func (s *Stack) bundleSettings() (bundle.Settings, error) {
 		settings = bundle.Settings{Rules: bundle.CoreRules, ChooseNames: true}
 	}
 
-	if s.settings.Remove {
-		removed := s.stored.Clusters[s.stored.index(s.settings)]
-		switch i := s.entryOf(removed, settings.Clusters); {
-		case i < 0:
-		case removed.InBundle != nil:
-			settings.Clusters[i] = *removed.InBundle
+	for _, c := range s.stored.Clusters {
+		isWanted := s.want.index(Settings{Cluster: c.Name, Port: c.Port}) >= 0
+		switch i := s.entryOf(c, settings.Clusters); {
+		case isWanted, i < 0:
+		case c.InBundle != nil:
+			settings.Clusters[i] = *c.InBundle
 		default:
 			settings.Clusters = slices.Delete(settings.Clusters, i, i+1)
 		}
@@ -93,7 +93,7 @@ func (s *Stack) mergeBundle(old []byte) (m bundle.MergedPrometheus, err error) {
 	}
 
 	f := s.prometheusFile(old)
-	if s.isLast() {
+	if len(s.want.Clusters) == 0 {
 		f.Alertmanager = ""
 	}
 	return f.Merge(m.Settings)

@@ -31,7 +31,7 @@ type coreInUse struct {
 
 // readCoreInUse returns nil if there is no copy of the core yet, or if Prometheus does not answer. The core is then written at once.
 func (s *Stack) readCoreInUse(ctx context.Context) *coreInUse {
-	if s.settings.Remove || s.prometheus.owner == elsewhere || s.want.CoreFile == "" || !s.m.Exists(s.want.CoreFile) {
+	if s.prometheus.owner == elsewhere || s.want.CoreFile == "" || !s.m.Exists(s.want.CoreFile) {
 		return nil
 	}
 	tooOld, tooOldErr := s.instances(ctx, tooOldExporters())
@@ -46,12 +46,8 @@ func (s *Stack) readCoreInUse(ctx context.Context) *coreInUse {
 	return &coreInUse{tooOld: slices.DeleteFunc(tooOld, isOurs), hasAlerts: len(young) > 0}
 }
 
-// coreUpgradeStep replaces an older core. The new one can read metrics that older exporters lack, and without them it would report the end
+// planCoreUpgrade replaces an older core. The new one can read metrics that older exporters lack, and without them it would report the end
 // of faults that still last. An older core works with a new exporter, so it stays until Prometheus has these metrics.
-func (s *Stack) coreUpgradeStep() engine.Step {
-	return engine.Step{Name: "rules", Title: "alert rules of this version", Plan: s.planCoreUpgrade}
-}
-
 func (s *Stack) planCoreUpgrade(ctx context.Context) ([]engine.Change, error) {
 	if s.core == nil {
 		return nil, nil
@@ -71,7 +67,7 @@ func (s *Stack) planCoreUpgrade(ctx context.Context) ([]engine.Change, error) {
 		await.Text = "keep the old rules for up to " + human.Duration(coreHistory) + ", so that no alert ends for lack of data"
 	}
 	writes, err := s.planWrites(prometheusStep, files)
-	reload := s.loadChange(s.prometheus, "reload ", reloadCommands(s.prometheus))
+	reload := s.loadChange(s.prometheus, "reload ", machine.Hangup)
 	return slices.Concat([]engine.Change{await}, writes, []engine.Change{reload}), err
 }
 

@@ -2,6 +2,7 @@ package stack_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,7 +156,7 @@ func (d *debian) run(ctx context.Context, argv ...string) (string, error) {
 	line := strings.Join(argv, " ")
 	last := argv[len(argv)-1]
 	switch {
-	case argv[0] == "diff", argv[0] == "/usr/bin/promtool", argv[0] == "/usr/bin/amtool":
+	case argv[0] == "/usr/bin/promtool", argv[0] == "/usr/bin/amtool":
 		return machine.Exec(ctx, append([]string{filepath.Base(argv[0])}, argv[1:]...)...)
 	case argv[0] == "dpkg-query" && d.installed[last]:
 		return "installed 1\n", nil
@@ -242,7 +243,11 @@ func (d *debian) stopDaemon(unit string) {
 // listen makes a port appear in the table of the kernel.
 func (d *debian) listen(address string) {
 	port := must(net.ResolveTCPAddr("tcp", address)).Port
-	d.write("/proc/net/tcp", d.read("/proc/net/tcp")+fmt.Sprintf("   0: 0100007F:%04X 00000000:0000 0A 00000000:00000000\n", port))
+	const (
+		head = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
+		row  = "   0: 0100007F:%04X 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 662 1 0000000000000000 100 0 0 10 0\n"
+	)
+	d.write("/proc/net/tcp", cmp.Or(d.read("/proc/net/tcp"), head)+fmt.Sprintf(row, port))
 }
 
 // files returns the mode and the content of all files in /etc, /usr/local and the directory with the state.
@@ -297,14 +302,28 @@ var errKilled = errors.New("killed")
 // apply makes the changes of a run, and returns its plan and their number. It stops after limit changes, unless that is negative.
 func (d *debian) apply(settings stack.Settings, limit int) (plan string, made int, err error) {
 	d.t.Helper()
-	ctx := d.t.Context()
-	s, err := stack.Open(ctx, d.Machine, settings)
+	s, err := stack.Open(d.t.Context(), d.Machine, settings)
 	if err != nil {
 		return "", 0, err
 	}
-	steps := append(s.Steps(), s.RemoveSteps()...)
+	return d.applySteps(s.Steps(), limit)
+}
+
+// applyRemoval is apply for the removal of a cluster.
+func (d *debian) applyRemoval(settings stack.Settings, limit int) (plan string, made int, err error) {
+	d.t.Helper()
+	r, err := stack.OpenRemoval(d.t.Context(), d.Machine, settings)
+	if err != nil {
+		return "", 0, err
+	}
+	return d.applySteps(r.Steps(), limit)
+}
+
+func (d *debian) applySteps(steps []engine.Step, limit int) (plan string, made int, err error) {
+	d.t.Helper()
+	ctx := d.t.Context()
 	var text bytes.Buffer
-	shown := must(engine.MakePlan(ctx, steps, engine.Options{Cluster: settings.Cluster}))
+	shown := must(engine.MakePlan(ctx, steps, engine.Options{Cluster: "pve"}))
 	if err := errors.Join(shown.WriteText(&text, false), shown.Blocked()); err != nil {
 		return "", 0, err
 	}
@@ -335,11 +354,16 @@ func (d *debian) apply(settings stack.Settings, limit int) (plan string, made in
 // connect runs to the end, and returns the plan. A further run must change nothing.
 func (d *debian) connect(settings stack.Settings) string {
 	d.t.Helper()
-	plan, _, err := d.apply(settings, -1)
+	return d.complete(d.apply, settings)
+}
+
+func (d *debian) complete(apply func(stack.Settings, int) (string, int, error), settings stack.Settings) string {
+	d.t.Helper()
+	plan, _, err := apply(settings, -1)
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	if again, _, err := d.apply(settings, 0); err != nil {
+	if again, _, err := apply(settings, 0); err != nil {
 		d.t.Fatalf("a second run: %v\n%s", err, again)
 	}
 
@@ -353,11 +377,11 @@ func (d *debian) connect(settings stack.Settings) string {
 
 func (d *debian) remove(name string, port int) string {
 	d.t.Helper()
-	return d.connect(d.removal(name, port))
+	return d.complete(d.applyRemoval, d.removal(name, port))
 }
 
 func (d *debian) removal(name string, port int) stack.Settings {
-	return stack.Settings{Cluster: name, Port: port, Remove: true, PrometheusPort: d.ports[prometheus], AlertmanagerPort: d.ports[alertmanager]}
+	return stack.Settings{Cluster: name, Port: port, PrometheusPort: d.ports[prometheus], AlertmanagerPort: d.ports[alertmanager]}
 }
 
 // wantRefusal checks that a run ends with an error before any change.

@@ -14,6 +14,7 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/mailserver"
@@ -76,13 +77,13 @@ func startExporter(t *testing.T, password string, quorum *atomic.Int32) (port in
 			return
 		}
 		fmt.Fprintf(w, `quorate_build_info{version="1"} 1
-quorate_core_metrics_version 3
+quorate_core_metrics_version %d
 quorate_source_up{source="pve"} 1
 quorate_remote_up{url="https://pve1:8006"} 1
 pve_node_info{id="node/pve1",name="pve1"} 1
 pve_cluster_info{id="cluster/pve",nodes="1"} 1
 pve_cluster_quorum %d
-`, quorum.Load())
+`, collector.CoreMetricsVersion, quorum.Load())
 	}))
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{must(tls.X509KeyPair(pair, pair))}}
 	server.StartTLS()

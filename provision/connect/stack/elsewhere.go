@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"net"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,45 +24,25 @@ const (
 	entriesFile     = "entries.yml"
 )
 
-func (s *Stack) planPrometheusElsewhere() ([]engine.Change, error) {
-	files, _, err := s.filesForPrometheus()
+// A handover returns the files that the user must copy to a service, and the entries for its configuration.
+type handover func() (files []machine.File, entries string, err error)
+
+// planElsewhere returns the changes that write the files of a handover.
+func (s *Stack) planElsewhere(step string, h handover, notes ...engine.Change) ([]engine.Change, error) {
+	files, _, err := h()
 	if err != nil {
 		return nil, err
 	}
-	changes, err := s.planElsewhere(prometheusStep, s.prometheus, files)
-	if s.settings.Remove {
-		return changes, err
-	}
-	return append(changes, s.heartbeatAdvice(nil)...), err
+	writes, undo, err := s.planFiles(step, files)
+	return slices.Concat(writes, undo, notes), err
 }
 
-func (s *Stack) planAlertmanagerElsewhere() ([]engine.Change, error) {
-	files, _, err := s.filesForAlertmanager()
-	if err != nil {
-		return nil, err
-	}
-	return s.planElsewhere(alertmanagerStep, s.alertmanager, files)
-}
-
-func (s *Stack) planElsewhere(step string, svc service, files []machine.File) ([]engine.Change, error) {
-	writes, err := s.planWrites(step, files)
-	if err != nil {
-		return nil, err
-	}
-	undo, err := s.planUndo(step, pathsOf(files))
-
-	note := "the configuration of " + svc.title + " is not on this machine, or is in a container: the last lines say what to add"
-	if s.settings.Remove {
-		note = "remove the entries for " + s.settings.Cluster + " from your " + svc.title + " yourself"
-	}
-	return slices.Concat(writes, undo, []engine.Change{machine.Note(svc.title, note)}), err
+func (svc service) elsewhereNote() engine.Change {
+	return machine.Note(svc.title, "the configuration of "+svc.title+" is not on this machine, or is in a container: the last lines say what to add")
 }
 
 // filesForPrometheus returns the files that the user must copy, and the entries for prometheus.yml.
 func (s *Stack) filesForPrometheus() (files []machine.File, entries string, err error) {
-	if s.isLast() {
-		return nil, "", nil
-	}
 	add := func(name string, text []byte) string {
 		files = append(files, machine.File{Path: path.Join(forPrometheus, name), Data: text, Mode: 0o644}) // only root can enter stateDir
 		return path.Join(forPrometheus, name)
@@ -87,14 +68,11 @@ func (s *Stack) filesForPrometheus() (files []machine.File, entries string, err 
 		exporters = append(exporters, c.exporter([]string{target}, add(path.Base(ca.Path), ca.Data), add(path.Base(password.Path), password.Data)))
 	}
 	merged, err := bundle.PrometheusFile{Text: []byte("rule_files:\n"), Dir: forPrometheus}.MergeCore(exporters, ruleFiles)
-	return files, withoutComments(string(merged.Text)), err
+	return files, commentLine.ReplaceAllString(string(merged.Text), ""), err
 }
 
 // filesForAlertmanager returns the files that the user must copy, and the entries for alertmanager.yml, which can have secrets.
 func (s *Stack) filesForAlertmanager() (files []machine.File, entries string, err error) {
-	if s.isLast() {
-		return nil, "", nil
-	}
 	choice, err := s.choice()
 	if err != nil {
 		return nil, "", err
@@ -105,19 +83,12 @@ func (s *Stack) filesForAlertmanager() (files []machine.File, entries string, er
 		return nil, "", err
 	}
 
-	entries = withoutComments(strings.NewReplacer(theirRoute, "", theirReceiver, "").Replace(string(merged.Text)))
+	entries = commentLine.ReplaceAllString(strings.NewReplacer(theirRoute, "", theirReceiver, "").Replace(string(merged.Text)), "")
 	files = templateFiles(forAlertmanager, merged.Templates)
 	return append(files, machine.File{Path: path.Join(forAlertmanager, entriesFile), Data: []byte(entries), Mode: 0o600}), entries, nil
 }
 
-func withoutComments(text string) (rest string) {
-	for line := range strings.Lines(text) {
-		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
-			rest += line
-		}
-	}
-	return rest
-}
+var commentLine = regexp.MustCompile(`(?m)^ *#.*\n`)
 
 // instructions says what the user must add to the services that are elsewhere.
 func (s *Stack) instructions() (text string, err error) {

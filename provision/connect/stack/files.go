@@ -17,11 +17,6 @@ import (
 // planWrites returns the changes that write the files of a step, and enter them in the journal. A content that no run has written is
 // copied first.
 func (s *Stack) planWrites(step string, files []machine.File) ([]engine.Change, error) {
-	j, err := readJournal(s.m)
-	if err != nil {
-		return nil, err
-	}
-
 	var changes []engine.Change
 	for _, f := range files {
 		old, err := s.m.Read(f.Path)
@@ -33,7 +28,7 @@ func (s *Stack) planWrites(step string, files []machine.File) ([]engine.Change, 
 		}
 
 		// A pattern such as rules/* would load the copy of an unedited core too. The journal has its text for a removal.
-		isTheirs := old != nil && !j.hasWritten(f.Path, old) && !isReleasedCore(old)
+		isTheirs := old != nil && !s.journal.hasWritten(f.Path, old) && !isReleasedCore(old)
 		c := machine.Change(f.Path, "write "+f.Path, func(context.Context) error { return s.writeOwned(step, f, old, isTheirs) })
 		switch {
 		case old == nil:
@@ -78,14 +73,9 @@ func (s *Stack) writeOwned(step string, f machine.File, old []byte, isTheirs boo
 // planUndo returns the changes that undo the writes of a step, except those of the files that are still wanted. A file that the user has
 // edited since then stays.
 func (s *Stack) planUndo(step string, wanted []string, marks ...string) ([]engine.Change, error) {
-	j, err := readJournal(s.m)
-	if err != nil {
-		return nil, err
-	}
-
 	var changes []engine.Change
-	for _, file := range slices.Sorted(maps.Keys(j.Files)) {
-		entry := j.Files[file]
+	for _, file := range slices.Sorted(maps.Keys(s.journal.Files)) {
+		entry := s.journal.Files[file]
 		if entry.Step != step || slices.Contains(wanted, file) {
 			continue
 		}
@@ -95,7 +85,7 @@ func (s *Stack) planUndo(step string, wanted []string, marks ...string) ([]engin
 		}
 
 		isUndone := text == nil || entry.Original != nil && bytes.Equal(text, entry.Original)
-		if !isUndone && !j.hasWritten(file, text) {
+		if !isUndone && !s.journal.hasWritten(file, text) {
 			changes = append(changes, machine.Note(file, file+" stays, because you have edited it"))
 			continue
 		}
@@ -152,3 +142,12 @@ func hasWrites(changes []engine.Change) bool {
 
 // unrooted is the reverse of Machine.Path.
 func (s *Stack) unrooted(file string) string { return strings.TrimPrefix(file, s.m.Root) }
+
+// planFiles returns the changes after which a step has written only these files.
+func (s *Stack) planFiles(step string, files []machine.File, marks ...string) (writes, undo []engine.Change, err error) {
+	if writes, err = s.planWrites(step, files); err != nil {
+		return nil, nil, err
+	}
+	undo, err = s.planUndo(step, pathsOf(files), marks...)
+	return writes, undo, err
+}

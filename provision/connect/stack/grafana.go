@@ -19,7 +19,6 @@ import (
 )
 
 const (
-	grafanaStep = "grafana"
 	grafanaUnit = "grafana-server"
 
 	// These give Grafana the password of our Alertmanager.
@@ -27,20 +26,16 @@ const (
 	grafanaDropIn  = "/etc/systemd/system/" + grafanaUnit + ".service.d/quorate-connect.conf"
 )
 
-func (s *Stack) grafanaStep() engine.Step {
-	return engine.Step{Name: grafanaStep, Title: "dashboards", Plan: s.planGrafana}
-}
-
 func (s *Stack) planGrafana(ctx context.Context) ([]engine.Change, error) {
 	files, notes, err := s.grafanaFiles()
 	if err != nil {
 		return nil, err
 	}
-	writes, err := s.planWrites(grafanaStep, files)
-	if err != nil {
-		return nil, err
-	}
-	undo, err := s.planUndo(grafanaStep, pathsOf(files), grafanaUnit)
+	return s.planGrafanaFiles(ctx, files, notes)
+}
+
+func (s *Stack) planGrafanaFiles(ctx context.Context, files []machine.File, notes []engine.Change) ([]engine.Change, error) {
+	writes, undo, err := s.planFiles(grafanaStep, files, grafanaUnit)
 	if err != nil {
 		return nil, err
 	}
@@ -58,13 +53,13 @@ func (s *Stack) planGrafana(ctx context.Context) ([]engine.Change, error) {
 		return slices.Concat(writes, undo, notes), nil
 	}
 
-	restart, err := s.planLoad(ctx, service{owner: theirs, unit: grafanaUnit}, nil, true, true)
+	restart, err := s.planReload(ctx, service{unit: grafanaUnit}, true, true, machine.DaemonReload) // for its drop-in
 	return slices.Concat(writes, undo, restart, notes), err
 }
 
 // grafanaFiles returns the dashboards, and the files that make Grafana load them.
 func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err error) {
-	if s.isLast() || !s.m.Exists(install.GrafanaConfig) {
+	if !s.m.Exists(install.GrafanaConfig) {
 		return nil, nil, nil
 	}
 	for _, file := range install.GrafanaProvisioning() {

@@ -388,6 +388,7 @@ func TestForAConfigurationElsewhereTheEntriesArePrinted(t *testing.T) {
 func TestARemovalLeavesAPrometheusThatNoRunHasEdited(t *testing.T) {
 	d := newDebian(t)
 	d.write("/proc/"+pidOf(prometheus)+"/cmdline", "/usr/bin/conmon\x00")
+	d.write("/proc/"+pidOf(prometheus)+"/status", "Gid:\t0\t0\t0\t0\n")
 	d.SetUnit(prometheus, machine.UnitState{Exists: true, Active: true})
 	container := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
 	defer container.Close()

@@ -135,7 +135,7 @@ func TestAfterAKillAtEachChangeTheNextRunCompletes(t *testing.T) {
 				}
 				wantText(t, d.files()[alertmanagerYML], "-rw-r-----\n", "ntfy.example/topic")
 
-				_, _, removeErr := d.apply(d.removal("pve", 9921), limit)
+				_, _, removeErr := d.applyRemoval(d.removal("pve", 9921), limit)
 				d.remove("pve", 9921)
 				if name != "new" {
 					d.wantFiles(before)

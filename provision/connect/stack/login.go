@@ -70,7 +70,7 @@ func (s *Stack) isFirstConfig(svc service, text []byte) bool {
 
 // checkLogin refuses a Prometheus whose alerts our Alertmanager would reject.
 func (s *Stack) checkLogin() error {
-	if !s.alertmanager.hasOurLogin() || s.settings.Remove {
+	if !s.alertmanager.hasOurLogin() {
 		return nil
 	}
 	if logsIn, err := s.prometheusLogsIn(); logsIn || err != nil {
@@ -119,8 +119,11 @@ func (s *Stack) planLogin() (hash, password []engine.Change, err error) {
 	return hash, password, err
 }
 
-// readLogin returns the login of our Alertmanager, with new values for those that are missing.
+// readLogin returns the login of our Alertmanager, with new values for those that are missing. It is the same for the whole run.
 func (s *Stack) readLogin() (install.Login, error) {
+	if s.login.Password != "" {
+		return s.login, nil
+	}
 	password, err := s.m.Read(pager.ConnectPasswordFile)
 	if err != nil {
 		return install.Login{}, err
@@ -129,7 +132,8 @@ func (s *Stack) readLogin() (install.Login, error) {
 	if err != nil {
 		return install.Login{}, err
 	}
-	return install.KeepOrCreateLogin(string(password), strings.TrimPrefix(string(webConfig), webConfigStart))
+	s.login, err = install.KeepOrCreateLogin(string(password), strings.TrimPrefix(string(webConfig), webConfigStart))
+	return s.login, err
 }
 
 // client returns a client for the Prometheus and the Alertmanager at these URLs, which logs in to our Alertmanager.

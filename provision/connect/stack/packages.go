@@ -27,7 +27,7 @@ const (
 // Prometheus would not send it.
 func (s *Stack) firstArgs(p program) ([]string, error) {
 	listen := "--web.listen-address=127.0.0.1:" + strconv.Itoa(p.port)
-	if p.tool != "amtool" {
+	if p.title == s.prometheus.title {
 		return []string{listen, graceFlag}, nil
 	}
 
@@ -97,7 +97,7 @@ receivers:
 // Debian starts a service while it installs the package, by default on all addresses. So the arguments are written first, and dpkg keeps
 // them. That also holds if this run is killed, and someone else completes the installation.
 func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
-	changes, err := s.planSetup()
+	changes, err := s.planSetup(ctx)
 	if err != nil {
 		return nil, err
 	}

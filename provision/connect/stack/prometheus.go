@@ -15,70 +15,27 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-const prometheusStep = "prometheus"
-
-func (s *Stack) prometheusStep() engine.Step {
-	return engine.Step{Name: prometheusStep, Title: "scrape job and alert rules", Plan: s.planPrometheus}
-}
-
-// planPrometheus writes a file before the configuration names it, and removes it afterwards. So Prometheus can start at any time.
 func (s *Stack) planPrometheus(ctx context.Context) ([]engine.Change, error) {
 	svc := s.prometheus
 	if svc.owner == elsewhere {
-		return s.planPrometheusElsewhere()
+		return s.planElsewhere(prometheusStep, s.filesForPrometheus, append(s.heartbeatAdvice(nil), svc.elsewhereNote())...)
 	}
-	old, err := s.readConfig(svc)
+	u, err := s.planPrometheusUpdate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	edit, err := s.planCheckedEdit(ctx, svc, u.old, u.Text, "scrape the exporter, load the alerts, and link them to the status page", u.Notes)
+	if err != nil {
+		return nil, err
+	}
+	flag, err := s.planGraceFlag(withGraceFlag,
+		"add "+graceFlag+" to ARGS in "+svc.argsFile()+", so that alerts survive a restart; keep a copy beside it")
 	if err != nil {
 		return nil, err
 	}
 
-	files, ruleFiles, changes, err := s.prometheusInputs(ctx)
-	if err != nil {
-		return nil, err
-	}
-	writes, err := s.planWrites(prometheusStep, files)
-	if err != nil {
-		return nil, err
-	}
-	undo, err := s.planUndo(prometheusStep, append(pathsOf(files), ruleFiles...), svc.unit)
-	if err != nil {
-		return nil, err
-	}
-
-	merged, err := s.mergePrometheus(old, ruleFiles)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", svc.config, err)
-	}
-	switch {
-	case s.want.BundleDir == "":
-	case len(merged.Settings.Clusters) == 0 && s.want.CreatedBundle:
-		undo = append(undo, s.planBundleRemoval()...)
-	default:
-		update, err := s.planBundle(ctx, merged.Settings)
-		if err != nil {
-			return nil, err
-		}
-		writes = append(writes, update...)
-	}
-
-	what := "scrape the exporter, load the alerts, and link them to the status page"
-	if s.settings.Remove {
-		what = "remove the entries for " + s.settings.Cluster
-	}
-	edit, err := s.planEdit(ctx, svc, old, merged.Text, what, merged.Notes)
-	if err != nil {
-		return nil, err
-	}
-	flag, err := s.planGraceFlag()
-	if err != nil {
-		return nil, err
-	}
-
-	changes = slices.Concat(writes, edit, undo, flag, changes)
-	if s.settings.Remove && hasWrites(changes) {
-		changes = append(s.planEndOfAlerts(), changes...)
-	}
-	load, err := s.planLoad(ctx, svc, merged.Text, hasWrites(changes), hasWrites(flag))
+	changes := slices.Concat(u.writes, edit, u.undo, flag, u.advice)
+	load, err := s.planStart(ctx, svc, hasWrites(changes), hasWrites(flag))
 	if err != nil {
 		return nil, err
 	}
@@ -86,11 +43,48 @@ func (s *Stack) planPrometheus(ctx context.Context) ([]engine.Change, error) {
 	return slices.Concat(changes, load, advice), err
 }
 
+// A prometheusUpdate gives Prometheus the wanted clusters. A file is written before the configuration names it, and removed afterwards. So
+// Prometheus can start at any time.
+type prometheusUpdate struct {
+	bundle.MergedPrometheus
+	old                  []byte
+	writes, undo, advice []engine.Change
+}
+
+func (s *Stack) planPrometheusUpdate(ctx context.Context) (u prometheusUpdate, err error) {
+	svc := s.prometheus
+	if u.old, err = s.readConfig(svc); err != nil {
+		return u, err
+	}
+	files, ruleFiles, advice, err := s.prometheusInputs(ctx)
+	if err != nil {
+		return u, err
+	}
+	u.advice = advice
+	if u.writes, err = s.planWrites(prometheusStep, files); err != nil {
+		return u, err
+	}
+	if u.undo, err = s.planUndo(prometheusStep, append(pathsOf(files), ruleFiles...), svc.unit); err != nil {
+		return u, err
+	}
+
+	if u.MergedPrometheus, err = s.mergePrometheus(u.old, ruleFiles); err != nil {
+		return u, fmt.Errorf("%s: %w", svc.config, err)
+	}
+	switch {
+	case s.want.BundleDir == "":
+	case len(u.Settings.Clusters) == 0 && s.want.CreatedBundle:
+		u.undo = append(u.undo, s.planBundleRemoval()...)
+	default:
+		update, err := s.planBundle(ctx, u.Settings)
+		u.writes = append(u.writes, update...)
+		return u, err
+	}
+	return u, nil
+}
+
 // prometheusInputs returns the files to write for Prometheus, and the paths of its rule files.
 func (s *Stack) prometheusInputs(ctx context.Context) (files []machine.File, ruleFiles []string, notes []engine.Change, err error) {
-	if s.isLast() {
-		return nil, nil, nil, nil
-	}
 	if s.want.CoreFile != "" {
 		ruleFiles = []string{s.want.CoreFile}
 	}
@@ -143,7 +137,7 @@ func (s *Stack) mergePrometheus(old []byte, ruleFiles []string) (m bundle.Merged
 	if s.want.BundleDir != "" {
 		return s.mergeBundle(old)
 	}
-	if m.Text, err = s.withoutOurEntries(old); err != nil || s.isLast() {
+	if m.Text, err = s.withoutOurEntries(old); err != nil || len(s.want.Clusters) == 0 {
 		return m, err
 	}
 
@@ -184,54 +178,32 @@ func (s *Stack) mayAddGraceFlag(loaded bundle.Loaded) bool {
 	return svc.owner == theirs && usesArgsFile && s.lacksGraceFlag() && len(loaded.OwnRules) == 0
 }
 
-// planGraceFlag adds graceFlag to the arguments of the user's Prometheus, or takes it back.
-func (s *Stack) planGraceFlag() ([]engine.Change, error) {
-	if !s.want.AddsGraceFlag {
-		return nil, nil
-	}
+// planGraceFlag edits the arguments of the user's Prometheus, if they are to get graceFlag, or have got it.
+func (s *Stack) planGraceFlag(edit func([]byte) []byte, what string) ([]engine.Change, error) {
 	file := s.prometheus.argsFile()
 	old, err := s.m.Read(file)
-	if err != nil {
+	if err != nil || !s.want.AddsGraceFlag || bytes.Equal(edit(old), old) {
 		return nil, err
-	}
-
-	text := old
-	what := "add " + graceFlag + " to ARGS in " + file + ", so that alerts survive a restart; keep a copy beside it"
-	switch {
-	case s.isLast():
-		text = withoutGraceFlag(old)
-		what = "remove " + graceFlag + " from " + file
-	case !bytes.Contains(old, []byte("--rules.alert.for-grace-period")):
-		text = argsLine.ReplaceAll(old, []byte(`ARGS="$1 `+graceFlag+`"`))
-	}
-	if bytes.Equal(text, old) {
-		return nil, nil
 	}
 	return []engine.Change{machine.Change(file, what, func(context.Context) error {
 		if err := s.m.Mark(restartMark(s.prometheus.unit)); err != nil {
 			return err
 		}
-		return s.edit(file, text)
+		return s.edit(file, edit(old))
 	})}, nil
+}
+
+func withGraceFlag(text []byte) []byte {
+	if bytes.Contains(text, []byte("--rules.alert.for-grace-period")) {
+		return text
+	}
+	return argsLine.ReplaceAll(text, []byte(`ARGS="$1 `+graceFlag+`"`))
 }
 
 func withoutGraceFlag(text []byte) []byte { return bytes.Replace(text, []byte(" "+graceFlag), nil, 1) }
 
-// removeBackupsOfArgs removes the copies that planGraceFlag has made, unless they differ in more than the flag.
-func (s *Stack) removeBackupsOfArgs() error {
-	file := s.prometheus.argsFile()
-	current, err := s.m.Read(file)
-	if err != nil || !s.want.AddsGraceFlag {
-		return err
-	}
-	return yamledit.RemoveBackups(s.m.Path(file), func(text []byte) bool { return bytes.Equal(withoutGraceFlag(text), current) })
-}
-
 // prometheusAdvice returns notes about what only the user can change. Those about their Prometheus come only with an edit.
 func (s *Stack) prometheusAdvice(isEdited bool) ([]engine.Change, error) {
-	if s.settings.Remove {
-		return nil, nil
-	}
 	loaded, err := s.readLoaded()
 	if err != nil {
 		return nil, err

@@ -8,8 +8,9 @@ import (
 	"path"
 	"slices"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/examples"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/userrules"
@@ -42,10 +43,6 @@ func (s *Stack) chooseRules(ctx context.Context) error {
 	}
 	s.want.AddsGraceFlag = s.want.AddsGraceFlag || s.mayAddGraceFlag(loaded)
 
-	j, err := readJournal(s.m)
-	if err != nil {
-		return err
-	}
 	core := s.unrooted(loaded.CoreFile)
 	hasTheirCore := false
 	if core != "" {
@@ -53,7 +50,7 @@ func (s *Stack) chooseRules(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		hasTheirCore = !j.hasWritten(core, text) || j.Files[core].Original != nil
+		hasTheirCore = !s.journal.hasWritten(core, text) || s.journal.Files[core].Original != nil
 	}
 
 	switch {
@@ -132,17 +129,13 @@ func (s *Stack) coreFile(ctx context.Context) (files []machine.File, notes []eng
 	if err != nil {
 		return nil, nil, err
 	}
-	j, err := readJournal(s.m)
-	if err != nil {
-		return nil, nil, err
-	}
 	file := s.want.CoreFile
 	old, err := s.m.Read(file)
 	if err != nil || bytes.Equal(old, shipped) {
 		return nil, nil, err
 	}
 
-	isEdited := old != nil && !j.hasWritten(file, old) && !isReleasedCore(old)
+	isEdited := old != nil && !s.journal.hasWritten(file, old) && !isReleasedCore(old)
 	if isEdited && !s.settings.ReplaceRules {
 		note := file + " stays, because you have edited it; it may lack newer alerts. --replace-rules replaces it, and keeps a copy"
 		return nil, []engine.Change{machine.Note(file, note)}, nil
@@ -180,12 +173,16 @@ func (s *Stack) prometheusInput(file string, text []byte) machine.File {
 
 const heartbeatFile = "quorate-heartbeat.yaml"
 
-// heartbeatRule returns the rule of examples/heartbeat.yaml, with the label by which our route knows it.
+// heartbeatRule returns an alert that always fires, with the label by which our route knows it.
 func heartbeatRule() ([]byte, error) {
-	text, err := fs.ReadFile(examples.Services(), "heartbeat.yaml")
-	_, groups, _ := bytes.Cut(text, []byte("\ngroups:"))
-	groups = bytes.Replace(groups, []byte("labels: {"), []byte("labels: {"+ammerge.HeartbeatLabel+": "+ammerge.HeartbeatSender+", "), 1)
-	return append([]byte("# Written by `quorate connect --heartbeat URL`. `--heartbeat none` removes it.\ngroups:"), groups...), err
+	rule := alerts.Rule{
+		Alert:       pager.HeartbeatAlert,
+		Expr:        "vector(1)",
+		Labels:      map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender, "severity": "none"},
+		Annotations: map[string]string{"summary": "Prometheus and Alertmanager work"},
+	}
+	groups, err := yaml.Marshal(map[string][]alerts.Group{"groups": {{Name: "heartbeat", Interval: "15s", Rules: []alerts.Rule{rule}}}})
+	return append([]byte("# Written by `quorate connect --heartbeat URL`. `--heartbeat none` removes it.\n"), groups...), err
 }
 
 // heartbeatAdvice recommends a heartbeat for a machine that can fail with the cluster.

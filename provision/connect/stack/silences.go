@@ -50,14 +50,13 @@ func (s *Stack) planEndOfHeartbeat(old []byte) []engine.Change {
 // report their end.
 //
 // It selects them by their link. The alerts of a setup that the removal gives back to the user have the same cluster, and must be sent.
-func (s *Stack) planEndOfAlerts() []engine.Change {
-	if s.alertmanager.url == "" {
-		return []engine.Change{machine.Note("alerts", "Alertmanager can send the last alerts of "+s.settings.Cluster+" once more")}
+func (r *Removal) planEndOfAlerts() []engine.Change {
+	if r.alertmanager.url == "" {
+		return []engine.Change{machine.Note("alerts", "Alertmanager can send the last alerts of "+r.cluster.Name+" once more")}
 	}
-	removed := s.stored.Clusters[s.stored.index(s.settings)]
-	linked := prom.Selector{Labels: map[string]string{bundle.PageLabel: removed.PageURL}}
-	return []engine.Change{machine.Change("alerts", "silence the last alerts of "+removed.Name, func(ctx context.Context) error {
-		s.silence(ctx, linked, "The cluster "+removed.Name+" was removed.")
+	linked := prom.Selector{Labels: map[string]string{bundle.PageLabel: r.cluster.PageURL}}
+	return []engine.Change{machine.Change("alerts", "silence the last alerts of "+r.cluster.Name, func(ctx context.Context) error {
+		r.silence(ctx, linked, "The cluster "+r.cluster.Name+" was removed.")
 		return nil
 	})}
 }

@@ -4,7 +4,7 @@
 // elsewhere (we only say what to add).
 //
 // The wanted state depends only on the stored setup, which lists the clusters and the addresses, and on the user's part of each file. So
-// the first run, an upgrade and a removal are the same steps: a removal wants one cluster less. The journal has what only an undo needs.
+// the first run and an upgrade are the same steps. A Removal has steps of its own. The journal has what only an undo needs.
 package stack
 
 import (
@@ -15,6 +15,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
@@ -22,6 +23,14 @@ import (
 
 // shareDir has the templates of messages, and the dashboards.
 const shareDir = "/usr/local/share/quorate"
+
+// The names of steps. The journal has them for each file.
+const (
+	programsStep     = "monitoring"
+	alertmanagerStep = "alertmanager"
+	prometheusStep   = "prometheus"
+	grafanaStep      = "grafana"
+)
 
 // Settings describe one run for one cluster.
 type Settings struct {
@@ -37,7 +46,6 @@ type Settings struct {
 	ReplaceRules bool     // also replace a rule file that the user has edited
 	Prometheus   string   // the URL of a Prometheus on another machine, or ""
 
-	Remove bool // the run uses RemoveSteps; it needs only Cluster and Port
 	Redact *ui.Redactor
 	Stop   <-chan struct{} // closing it ends a long wait; can be nil
 
@@ -57,83 +65,71 @@ type Stack struct {
 
 	stored setup // before this run
 	want   setup // after it
+
+	journal journal       // as it is stored now
+	login   install.Login // empty before readLogin
 }
 
 // Open reads the machine, and changes nothing. It returns each error that would stop a step.
-func Open(ctx context.Context, m *machine.Machine, settings Settings) (_ *Stack, err error) {
-	s := &Stack{m: m, settings: settings}
-	if s.stored, err = readSetup(m); err != nil {
+func Open(ctx context.Context, m *machine.Machine, settings Settings) (*Stack, error) {
+	s, err := newStack(m, settings)
+	if err != nil {
 		return nil, err
 	}
-	if settings.Remove && s.stored.index(settings) < 0 {
-		return s, nil
-	}
-
-	if s.hosts, err = s.readHosts(); err != nil {
+	if err := s.findServices(ctx, s.findOrChoose); err != nil {
 		return nil, err
 	}
-	if err := s.findServices(ctx); err != nil {
+	if err := s.checkServices(ctx); err != nil {
 		return nil, err
 	}
 	if err := s.chooseSetup(ctx); err != nil {
 		return nil, err
 	}
 	s.core = s.readCoreInUse(ctx)
+	return s, s.tryPlans(ctx, s.Steps())
+}
 
-	for _, step := range slices.Concat(s.Steps(), s.RemoveSteps()) {
+// newStack returns a Stack that wants the stored clusters, with the addresses of the run.
+func newStack(m *machine.Machine, settings Settings) (*Stack, error) {
+	s := &Stack{m: m, settings: settings, stored: setup{Version: formatVersion}}
+	s.journal = journal{Version: formatVersion, Files: map[string]ownedFile{}}
+	if err := cmp.Or(readStored(m, setupFile, &s.stored, &s.stored.Version), readStored(m, journalFile, &s.journal, &s.journal.Version)); err != nil {
+		return nil, err
+	}
+
+	s.want = s.stored
+	s.want.Clusters = slices.Clone(s.stored.Clusters)
+	s.want.PrometheusURL = cmp.Or(settings.Prometheus, s.stored.PrometheusURL)
+	return s, s.chooseAddresses()
+}
+
+// tryPlans returns the first error of the plans of some steps.
+func (s *Stack) tryPlans(ctx context.Context, steps []engine.Step) error {
+	for _, step := range steps {
 		if _, err := step.Plan(ctx); err != nil {
-			return nil, errors.New(settings.Redact.Clean(err.Error()))
+			return errors.New(s.settings.Redact.Clean(err.Error()))
 		}
 	}
-	return s, nil
+	return nil
 }
 
 // PrometheusURL returns the address of the Prometheus that has the cluster's metrics, or "" if it needs a login.
 func (s *Stack) PrometheusURL() string { return s.prometheus.url }
 
-// Steps returns the steps that add the cluster. Alertmanager comes first, so that it has a route for the first alert.
+// Steps returns the steps that add the cluster, in their order. Alertmanager comes first, so that it has a route for the first alert.
 func (s *Stack) Steps() []engine.Step {
-	if s.settings.Remove {
-		return nil
+	return []engine.Step{
+		{Name: programsStep, Title: "programs that store metrics and send messages", Plan: s.planPrograms},
+		{Name: alertmanagerStep, Title: "messages", Plan: s.planAlertmanager},
+		{Name: prometheusStep, Title: "scrape job and alert rules", Plan: s.planPrometheus},
+		{Name: "rules", Title: "alert rules of this version", Plan: s.planCoreUpgrade},
+		{Name: grafanaStep, Title: "dashboards", Plan: s.planGrafana},
 	}
-	return inOrder(
-		engine.Step{Name: "monitoring", Title: "programs that store metrics and send messages", Plan: s.planPrograms},
-		s.alertmanagerStep(), s.prometheusStep(), s.coreUpgradeStep(), s.grafanaStep(),
-	)
 }
 
-// RemoveSteps returns the steps that undo the Steps of the cluster. What other clusters need stays.
-func (s *Stack) RemoveSteps() []engine.Step {
-	if !s.settings.Remove || s.stored.index(s.settings) < 0 {
-		return nil
-	}
-	return inOrder(
-		s.grafanaStep(), s.prometheusStep(), s.alertmanagerStep(),
-		engine.Step{Name: "monitoring", Title: "stored settings of the monitoring", Plan: s.planForgetting},
-	)
-}
-
-// inOrder makes each step need the one before it.
-func inOrder(steps ...engine.Step) []engine.Step {
-	for i := 1; i < len(steps); i++ {
-		steps[i].Needs = []string{steps[i-1].Name}
-	}
-	return steps
-}
-
-// isLast reports whether the run removes the last cluster.
-func (s *Stack) isLast() bool { return len(s.want.Clusters) == 0 }
-
-// chooseSetup sets s.want.
-func (s *Stack) chooseSetup(ctx context.Context) (err error) {
-	s.want = s.stored
-	s.want.Clusters = slices.Clone(s.stored.Clusters)
+// chooseSetup adds the cluster of the run to s.want, and the files that the run edits.
+func (s *Stack) chooseSetup(ctx context.Context) error {
 	i := s.stored.index(s.settings)
-	if s.settings.Remove {
-		s.want.Clusters = slices.Delete(s.want.Clusters, i, i+1)
-		return s.chooseAddresses()
-	}
-
 	if i < 0 {
 		i = len(s.want.Clusters)
 		s.want.Clusters = append(s.want.Clusters, cluster{})
@@ -145,12 +141,8 @@ func (s *Stack) chooseSetup(ctx context.Context) (err error) {
 	c.CA = string(s.settings.CA)
 	c.Password = s.settings.Password
 
-	s.want.PrometheusURL = cmp.Or(s.settings.Prometheus, s.stored.PrometheusURL)
 	s.want.PrometheusConfig = s.prometheus.config
 	s.want.AlertmanagerConfig = s.alertmanager.config
-	if err := s.chooseAddresses(); err != nil {
-		return err
-	}
 	if err := s.chooseRules(ctx); err != nil {
 		return fmt.Errorf("%s: %w", s.prometheus.config, err)
 	}

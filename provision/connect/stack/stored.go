@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/quorate/quorate/internal/bundle"
@@ -84,18 +82,6 @@ type readableFile struct {
 
 func checksum(text []byte) string { return fmt.Sprintf("%x", sha256.Sum256(text)) }
 
-func readSetup(m *machine.Machine) (setup, error) {
-	s := setup{Version: formatVersion}
-	err := readStored(m, setupFile, &s, &s.Version)
-	return s, err
-}
-
-func readJournal(m *machine.Machine) (journal, error) {
-	j := journal{Version: formatVersion, Files: map[string]ownedFile{}}
-	err := readStored(m, journalFile, &j, &j.Version)
-	return j, err
-}
-
 // readStored reads a file that need not exist. version points into content.
 func readStored[T setup | journal](m *machine.Machine, path string, content *T, version *int) error {
 	text, err := m.Read(path)
@@ -119,47 +105,19 @@ func storedFile[T setup | journal](path string, content T) (machine.File, error)
 }
 
 func (s *Stack) updateJournal(update func(*journal)) error {
-	j, err := readJournal(s.m)
-	if err != nil {
-		return err
-	}
-	update(&j)
-	file, err := storedFile(journalFile, j)
+	update(&s.journal)
+	file, err := storedFile(journalFile, s.journal)
 	if err != nil {
 		return err
 	}
 	return s.m.Write(file)
 }
 
-func (s *Stack) planSetup() ([]engine.Change, error) {
+func (s *Stack) planSetup(context.Context) ([]engine.Change, error) {
 	file, err := storedFile(setupFile, s.want)
 	if err != nil {
 		return nil, err
 	}
 	file.Text = "store the clusters and the addresses in " + setupFile
 	return s.m.PlanFiles(file)
-}
-
-// planForgetting returns the last change of a removal.
-func (s *Stack) planForgetting(context.Context) ([]engine.Change, error) {
-	if !s.isLast() {
-		return s.planSetup()
-	}
-	if !s.m.Exists(setupFile) {
-		return nil, nil
-	}
-
-	return []engine.Change{machine.Change(stateDir, "remove "+stateDir+", and the copies of files that have nothing of yours", func(context.Context) error {
-		if err := errors.Join(s.removeBackups(s.prometheus), s.removeBackups(s.alertmanager), s.removeBackupsOfArgs()); err != nil {
-			return err
-		}
-
-		// Without setupFile, no later run would finish the removal. So it goes last.
-		for _, file := range []string{journalFile, setupFile} {
-			if err := s.m.Remove(file); err != nil {
-				return err
-			}
-		}
-		return os.RemoveAll(s.m.Path(stateDir))
-	})}, nil
 }

@@ -36,7 +36,7 @@ func TestAStoredSetupIsRemovedWhole(t *testing.T) {
 	d := storedDebian(t, storedConnected)
 	want := d.files()
 	for path := range want {
-		if !strings.HasPrefix(path, "/etc/default/") && path != "/etc/group" && path != "/etc/os-release" {
+		if !strings.HasPrefix(path, "/etc/default/") && path != "/etc/os-release" {
 			delete(want, path)
 		}
 	}

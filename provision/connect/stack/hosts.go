@@ -1,0 +1,66 @@
+package stack
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+)
+
+// hostname returns the name of this machine.
+func (s *Stack) hostname() (string, error) {
+	name, err := s.m.Read("/proc/sys/kernel/hostname")
+	return cmp.Or(strings.TrimSpace(string(name)), "localhost"), err
+}
+
+// readHosts returns the names by which a configuration can mean this machine.
+func (s *Stack) readHosts() ([]string, error) {
+	name, err := s.hostname()
+	hosts := []string{"localhost", "127.0.0.1", "::1", "0.0.0.0", name}
+	for _, c := range append(slices.Clone(s.stored.Clusters), cluster{PageURL: s.settings.PageURL}) {
+		if host := c.pageHost(); host != "" {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts, err
+}
+
+func (c cluster) pageHost() string {
+	u, err := url.Parse(c.PageURL)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
+}
+
+// countAlertmanagers returns to how many Alertmanagers on this machine, and on others, the user's Prometheus sends its alerts. A service
+// discovery counts as one on another machine.
+func (s *Stack) countAlertmanagers() (here, others int, err error) {
+	text, err := s.m.Read(s.prometheus.config)
+	if text == nil || err != nil {
+		return 0, 0, err
+	}
+	root, err := yamledit.Theirs(text)
+	if err != nil {
+		return 0, 0, fmt.Errorf("%s: %w", s.prometheus.config, err)
+	}
+
+	for _, entry := range yamledit.Items(root, "alerting", "alertmanagers") {
+		if yamledit.Get(entry, "static_configs") == nil {
+			others++
+		}
+		for _, target := range bundle.StaticTargets(entry) {
+			if host, _, _ := net.SplitHostPort(target); slices.Contains(s.hosts, host) {
+				here++
+			} else {
+				others++
+			}
+		}
+	}
+	return here, others, nil
+}
