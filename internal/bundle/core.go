@@ -109,32 +109,42 @@ func (c *Content) addOwnRulesToCore(s Settings, config alertconfig.Config) error
 // adaptCoreAlert returns the text of the alert r for a bundle. It reads only the bundle's jobs, names its cluster in the summary, and has
 // the wait and the labels that the user has chosen.
 func (s Settings) adaptCoreAlert(text string, r alerts.Rule, config alertconfig.Config) (string, error) {
+	var missed error
+	replace := func(old, replacement string) {
+		if !strings.Contains(text, old) {
+			missed = fmt.Errorf("%s lacks %q in the layout that a bundle edits", alerts.CoreFile, old)
+		}
+		text = strings.Replace(text, old, replacement, 1)
+	}
+
 	for line := range strings.Lines(r.Expr) {
-		text = strings.Replace(text, line, s.Names().Query(line), 1)
+		replace(line, s.Names().Query(line))
 	}
 
 	text = s.Names().Template(text) // the queries in the annotations
 
 	const afterSummary = "\n          description:" // a summary can have several lines
-	text = strings.Replace(text, afterSummary, "{{ with $labels.cluster }} ({{ . }}){{ end }}"+afterSummary, 1)
+	replace(afterSummary, "{{ with $labels.cluster }} ({{ . }}){{ end }}"+afterSummary)
 
 	wait, ownLabels := config.RuleChanges(r.Alert)
 	if wait != "" {
-		text = strings.Replace(text, "\n        for: "+r.For+"\n", "\n        for: "+wait+"\n", 1)
+		replace("\n        for: "+r.For+"\n", "\n        for: "+wait+"\n")
 	}
 
 	shipped := maps.Clone(r.Labels)
 	maps.Copy(r.Labels, ownLabels)
 	s.completeAlert(&r)
 	if maps.Equal(r.Labels, shipped) {
-		return text, nil
+		return text, missed
 	}
 	labels, err := json.Marshal(r.Labels) // JSON is YAML in one line
 	if err != nil {
 		return "", err
 	}
 
-	before, rest, _ := strings.Cut(text, "labels: {severity:")
-	_, after, _ := strings.Cut(rest, "\n")
-	return before + "labels: " + string(labels) + "\n" + after, nil
+	const labelsStart = "labels: {severity:"
+	_, rest, _ := strings.Cut(text, labelsStart)
+	line, _, _ := strings.Cut(rest, "\n")
+	replace(labelsStart+line, "labels: "+string(labels))
+	return text, missed
 }
