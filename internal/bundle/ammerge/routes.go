@@ -38,9 +38,10 @@ func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.
 }
 
 // severityRoute returns a route for Quorate's alerts of a severity. It lists all alerts, not only those that are shipped with this severity,
-// because the user can change an alert's severity. It also lists the test alert of `quorate check`, which must take the same route.
+// because the user can change an alert's severity. It also lists the test alert of `quorate check`, which must take the same route,
+// and the alert that an exporter posts itself.
 func severityRoute(receiver, severity string, all []alert) *yaml.Node {
-	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}}))
+	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}, {"alertname": pager.MonitoringAlert}}))
 	return newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
 }
 

@@ -92,9 +92,14 @@ func (r *reporter) queue(f *Fault, endedAt time.Time) {
 	r.triedAt = time.Time{}
 }
 
-// send makes the attempt that is due.
-func (r *reporter) send(ctx context.Context, now time.Time) {
+// send makes the attempt that is due. found is the result of the probe that was just made.
+func (r *reporter) send(ctx context.Context, now time.Time, found Code) {
 	if r.fault == nil || now.Sub(r.triedAt) < retryInterval {
+		return
+	}
+	// If this machine was offline, the first attempt that works comes when the fault is over.
+	if isUnsent := r.endedAt.IsZero() && r.memory.SentAt.IsZero(); isUnsent && found != r.fault.Code {
+		r.cfg.Log.Debug("a fault of the monitoring is not sent, because the last probe has not found it", "code", r.fault.Code)
 		return
 	}
 	r.triedAt = now
@@ -200,5 +205,8 @@ func (r *reporter) postAlert(ctx context.Context, now time.Time) bool {
 		}
 		return err, nil
 	})
+	if r.endedAt.IsZero() && slices.Contains(errs, nil) {
+		r.memory.SentAt = cmp.Or(r.memory.SentAt, now)
+	}
 	return !slices.ContainsFunc(errs, func(err error) bool { return err != nil })
 }

@@ -116,9 +116,10 @@ func (w *Watch) round(ctx context.Context, now time.Time) {
 		return
 	}
 
+	var found finding
 	isIdle := w.since.IsZero() && w.memory.Reported == nil && seen.age(now) <= maxScrapeInterval
 	if !isIdle || now.Sub(w.lastProbe) >= idleInterval {
-		found := w.prober.probe(ctx, now, seen)
+		found = w.prober.probe(ctx, now, seen)
 		if ctx.Err() != nil {
 			return
 		}
@@ -128,7 +129,7 @@ func (w *Watch) round(ctx context.Context, now time.Time) {
 		w.observe(now, found)
 	}
 
-	w.reporter.send(ctx, now)
+	w.reporter.send(ctx, now, found.code)
 	w.memory.save()
 }
 

@@ -394,6 +394,22 @@ func TestWithoutAddressesAlertmanagerGetsAnAlertAndItsEnd(t *testing.T) {
 	}
 }
 
+func TestANodeThatWasOfflineDoesNotBlamePrometheusAfterwards(t *testing.T) {
+	for phase := time.Duration(0); phase < retryInterval; phase += roundInterval {
+		s := newSite(t, func(s *site) { byHand(s); s.cfg.IsOnNode = true })
+		s.wantSilence(state{}, time.Minute)
+		s.wantSilence(state{isPrometheusDown: true, isAlertmanagerDown: true}, 10*time.Minute+phase)
+
+		back := s.now
+		s.play(state{}, 5*time.Minute)
+		for _, a := range s.alerts {
+			if a.EndsAt.After(back.Add(2 * time.Minute)) {
+				t.Errorf("Alertmanager gets the firing alert %+v", a)
+			}
+		}
+	}
+}
+
 func TestByHandOnlyALinkThatHasWorkedCanBreak(t *testing.T) {
 	for _, hidden := range []state{{isDiskFull: true}, {lacksRules: true}, {lacksAlertmanager: true}, {isAlertmanagerDown: true}, {lacksRoute: true}} {
 		s := newSite(t, byHand)
