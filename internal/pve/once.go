@@ -55,12 +55,6 @@ func IsTimeoutAtNode(err error) bool {
 	return ok && e.Status == 596 && strings.Contains(e.Text, "timed out")
 }
 
-// IsRefusedAtNode reports whether a pveproxy has found the port of pvedaemon closed, or that of the node to which it forwards the request.
-func IsRefusedAtNode(err error) bool {
-	e, ok := errors.AsType[*Error](err)
-	return ok && e.Status == 595 && strings.Contains(e.Text, "refused")
-}
-
 // sendOnce sends a read to the current endpoint. net/http repeats a read only on a connection that it has used before.
 func (t *transport) sendOnce(req *http.Request) (*http.Response, error) {
 	if req.Body != nil {

@@ -15,13 +15,12 @@
 //   - A request that got no answer closes its Lane for that node.
 //   - If it was cut off, or the exporter was killed before the answer, it is sent once more after some minutes, and an answer opens
 //     the Lane.
-//   - If it has timed out, it is a hang, and the worker can stay blocked for any time. The Lane opens when the node has booted, its
-//     pvedaemon was restarted, or pvestatd has completed the same program.
+//   - If it has timed out, it is a hang, and the worker can stay blocked for any time. The Lane opens when the node has booted, a
+//     task has restarted its pvedaemon, or pvestatd has completed the same program.
 //   - A node with a SAN gets no request that runs LVM while all its storages of LVM are inactive.
 //
 // # Goroutines
 //
 // The caller starts Run, which ends with its context. Each call of Observe begins a round, so nothing is read without scrapes. A round
-// has two goroutines for each node: one for pveproxy and one for pvedaemon. No scrape waits for them. Between the rounds, a third one
-// watches a node with a hang for a restart of its pvedaemon.
+// has two goroutines for each node: one for pveproxy and one for pvedaemon. No scrape waits for them.
 package nodefacts

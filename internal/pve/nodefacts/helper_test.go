@@ -200,15 +200,10 @@ func (s *site) source(lane nodefacts.Lane) string {
 // run runs a command on pve2, and lets it end.
 func (s *site) run(command string) {
 	s.t.Helper()
-	s.begin(command)
-	s.sim.Advance(2 * time.Second)
-}
-
-func (s *site) begin(command string) {
-	s.t.Helper()
 	if exit, _, stderr := s.sim.RunCommand(2, command, ""); exit != 0 {
 		s.t.Fatalf("%s: %s", command, stderr)
 	}
+	s.sim.Advance(2 * time.Second)
 }
 
 func want[T comparable](t *testing.T, what string, got, wanted T) {

@@ -90,7 +90,7 @@ func (h Hang) Repair() string {
 	return repair
 }
 
-// HangRepair says how the workers of a node are freed. Unlike a restart with systemctl, this one also counts while no exporter runs.
+// HangRepair says how the workers of a node are freed. A restart with systemctl frees them too, but the API does not show it.
 func HangRepair(node string) string {
 	return fmt.Sprintf("when nothing hangs on %s, run `pvesh create /nodes/%[1]s/services/pvedaemon/restart` there", node)
 }

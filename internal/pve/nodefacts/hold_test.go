@@ -6,14 +6,12 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAProgramThatHangsBlocksOneWorkerAcrossRestarts(t *testing.T) {
@@ -231,47 +229,12 @@ func TestAWorkerStaysFreeWhileZpoolAndThenSystemctlHangAndTheExporterIsKilledThr
 	}
 }
 
-func TestARestartOfPvedaemonWithSystemctlEndsAHang(t *testing.T) {
+func TestAHangCostsOneReadOfTheTasksEachMinute(t *testing.T) {
 	s := hangingSite(t, "zpool")
-	s.WatchPorts(t.Context())
-	s.play(2 * time.Minute)
-	want(t, "the source before", s.source(nodefacts.OfDisks), "down")
-
-	ctx, stop := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	running.Go(func() { _ = s.Run(ctx) })
-	probes := s.requests("hosts")
-	s.Observe([]nodefacts.Node{s.node})
-	poll := testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}
-	poll.Until(t, "a look at the port", func() bool { return s.requests("hosts") > probes })
-
-	s.begin("systemctl restart pvedaemon") // no scrape follows while its port is closed
-	poll.Until(t, "the end of the hang", func() bool { return s.Hangs() == nil })
-	stop()
-	running.Wait()
-
-	s.sim.Advance(2 * time.Second)
-	s.restart()
-	s.play(2 * time.Minute)
-	want(t, "the source", s.source(nodefacts.OfDisks), "up")
-
-	probes = s.requests("hosts")
-	s.WatchPorts(t.Context())
-	want(t, "looks at the port afterwards", s.requests("hosts")-probes, 0)
-}
-
-func TestARestartOfPveproxyDoesNotEndAHang(t *testing.T) {
-	for name, rule := range map[string]pvesim.Rule{
-		"it is down":                   {Path: "/nodes/pve2/*"},
-		"it is back after one request": {Path: "/nodes/pve2/hosts", Times: 1},
-	} {
-		s := hangingSite(t, "zpool")
-		rule.Status = 595
-		rule.Reason = "Connection refused"
-		s.sim.Inject(rule)
-		s.WatchPorts(t.Context())
-		want(t, name+": hangs", len(s.Hangs()), 1)
-	}
+	s.play(time.Minute)
+	before := s.requests("tasks")
+	s.play(10 * time.Minute)
+	want(t, "reads of the tasks", s.requests("tasks")-before, 10)
 }
 
 func TestAnExporterThatStopsWaitsForItsAnswer(t *testing.T) {

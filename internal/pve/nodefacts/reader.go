@@ -60,7 +60,6 @@ type routeKind int
 const (
 	toProxy routeKind = iota
 	toDaemon
-	toPort // of pvedaemon; these requests run no program
 )
 
 type nodeLane struct {
@@ -143,19 +142,12 @@ func (r *Reader) Run(ctx context.Context) error {
 		r.log.Warn("the pools and disks of the nodes are not read; set --state.dir, so that no restart repeats a request that hangs")
 	}
 
-	var portsDue <-chan time.Time // nil while no port is watched
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-r.observed:
 			r.startRound(ctx, &rounds)
-		case <-portsDue:
-			portsDue = nil
-		}
-
-		if portsDue == nil && r.watchPorts(ctx, &rounds) {
-			portsDue = time.After(portInterval)
 		}
 	}
 }
@@ -171,27 +163,6 @@ func (r *Reader) startRound(ctx context.Context, rounds *sync.WaitGroup) {
 			}
 		})
 	}
-}
-
-// watchPorts looks once for a restart of pvedaemon on each node that needs one, and reports whether there is such a node.
-func (r *Reader) watchPorts(ctx context.Context, rounds *sync.WaitGroup) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	stuck := r.stuckNodes()
-	for _, n := range stuck {
-		to := route{n.Name, toPort}
-		if r.busy[to] {
-			continue
-		}
-
-		r.busy[to] = true
-		rounds.Go(func() {
-			defer r.release(to)
-			r.lookForClosedPort(ctx, n)
-		})
-	}
-	return stuck != nil
 }
 
 // claimRoutes returns the routes of online nodes that have work and are not busy, and marks them as busy.

@@ -10,17 +10,10 @@ import (
 )
 
 // A restart gives pvedaemon three new workers, and so ends all holds of its node. PVEAuditor may read neither the journal nor the ID of
-// a process. So a restart shows only as a task, or as a moment in which nothing listens at the port of pvedaemon.
+// a process. So a restart shows only if a task has made it.
 
-const (
-	// taskInterval is the time between two reads of the tasks of a node with a hold.
-	taskInterval = time.Minute
-	// portInterval is shorter than the time for which `systemctl restart` closes the port: `pvedaemon stop` sleeps for a second, and the
-	// new process opens the port only after it has compiled the whole API.
-	portInterval = 1500 * time.Millisecond
-	// idleAfter is the time without a scrape after which no port is watched, because it is unknown which nodes are online.
-	idleAfter = 2 * time.Minute
-)
+// taskInterval is the time between two reads of the tasks of a node with a hold.
+const taskInterval = time.Minute
 
 // readRestarts returns the UPIDs of the tasks that have restarted the pvedaemon of a node. Its pveproxy answers this request.
 func readRestarts(ctx context.Context, api pve.API, node string) ([]string, error) {
@@ -70,34 +63,4 @@ func (r *Reader) lookForRestartTask(ctx context.Context, node string) {
 	r.endHolds(node, "a task has restarted pvedaemon", func(h *hold) bool {
 		return slices.ContainsFunc(restarts, func(upid string) bool { return !slices.Contains(h.Restarts, upid) })
 	})
-}
-
-// stuckNodes returns the online nodes with a closed lane that no repeated request can open. r.mu must be locked.
-func (r *Reader) stuckNodes() (all []Node) {
-	for _, n := range r.nodes {
-		h := r.closedBy(nodeLane{n.Name, OfDisks}) // each hold that closes a lane closes this one
-		if h != nil && !r.isRepeatable(h) && n.Online && r.now().Sub(n.listedAt) < idleAfter {
-			all = append(all, n)
-		}
-	}
-	return all
-}
-
-// lookForClosedPort ends the holds of a node if its pvedaemon has stopped.
-//
-// A node that forwards the request gives the same error while the pveproxy of the target restarts. So that pveproxy must answer between
-// two such errors.
-func (r *Reader) lookForClosedPort(ctx context.Context, n Node) {
-	api := r.nearestAPI(n)
-	if !pve.IsRefusedAtNode(probe(ctx, api, n.Name)) {
-		return
-	}
-	if _, err := readRestarts(ctx, api, n.Name); err != nil || !pve.IsRefusedAtNode(probe(ctx, api, n.Name)) {
-		return
-	}
-
-	r.mu.Lock()
-	r.endHolds(n.Name, "pvedaemon has stopped", func(*hold) bool { return true })
-	r.mu.Unlock()
-	_ = r.save() // if a hold stays in the Store, that is safe
 }
