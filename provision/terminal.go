@@ -202,3 +202,18 @@ func (t *Terminal) Answered(text string) string {
 	defer t.mu.Unlock()
 	return t.asked[text]
 }
+
+// forgetAnswers lets each Prompt ask again.
+func (t *Terminal) forgetAnswers() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	clear(t.asked)
+}
+
+// hasAsked reports whether the user has answered a Prompt with this text, also with an empty line.
+func (t *Terminal) hasAsked(text string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	_, has := t.asked[text]
+	return has
+}

@@ -140,10 +140,10 @@ func (f *connectFlags) run(stdout, stderr io.Writer, log *promslog.Config) (int,
 	return r.Connect(ctx)
 }
 
-// sshLogin returns the function that prepares the login to a node, as `quorate setup --host` does.
+// sshLogin returns the function that logs in to a node, with the keys that `quorate setup --host` uses.
 func sshLogin(terminal *provision.Terminal, redact *ui.Redactor, log *slog.Logger, acceptHostKeys bool) func(context.Context, string) (*nodes.Fleet, error) {
 	return func(ctx context.Context, node string) (*nodes.Fleet, error) {
-		return provision.ConnectNode(ctx, node, terminal, redact, provision.Connection{
+		return provision.LogInToNode(ctx, node, terminal, redact, provision.Connection{
 			Via:       nodes.ViaSSH,
 			AgentSock: os.Getenv("SSH_AUTH_SOCK"),
 			Now:       time.Now,
