@@ -14,6 +14,12 @@ import (
 // runWithNotice runs a command. Commands that only read, including those with --plan, show no progress of their own. So if such a command
 // takes long, a notice on stderr says that it is still reading.
 func (s subcommand) runWithNotice(stdout, stderr io.Writer) (int, error) {
+	if s.clause.FullCommand() == "connect" { // it has long pauses before and after its changes
+		notice := ui.NewWorkNotice(stderr, isTerminal(stderr), 3*time.Second)
+		defer startRefresh(context.Background(), notice)()
+		return s.run(notice.Beside(stdout), notice)
+	}
+
 	reading := []string{
 		"status", "what-if", "audit", "check", "history", "report", "silence list",
 		"provision init", "provision preflight", "provision plan", "provision verify", "provision import",

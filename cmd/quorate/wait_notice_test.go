@@ -15,6 +15,7 @@ func TestAReadThatHangsShowsASignOfLife(t *testing.T) {
 		"silence list":    notice,
 		"provision plan":  notice,
 		"shutdown --plan": notice,
+		"connect":         "still working after 3s\nstill working after 6s\nstill working after 9s\nstill working after 12s\nstill working after 15s\n",
 		"status -o json":  "",
 		"serve":           "",
 	} {

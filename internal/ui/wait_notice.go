@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -12,13 +13,14 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// A WaitNotice wraps the standard error of a command that only reads the cluster. When the command has printed nothing for a while, the
-// notice shows what the command waits for. On a terminal that is one line, which the next output replaces. In other output it is a line
-// every 30 s.
+// A WaitNotice wraps the standard error of a command. When the command has printed nothing for a while, the notice shows what the command
+// waits for. On a terminal that is one line, which the next output replaces. In other output it is a line that is repeated.
 type WaitNotice struct {
 	out      io.Writer
 	terminal bool
+	activity string
 	after    time.Duration
+	repeat   time.Duration // if out is no terminal
 	began    time.Time
 
 	mu      sync.Mutex
@@ -34,11 +36,19 @@ type pendingCall struct {
 	began time.Time
 }
 
-// NewWaitNotice returns a WaitNotice that writes to stderr. after is how long the command may print nothing before the notice appears. The
-// caller must run Refresh.
+// NewWaitNotice returns a WaitNotice for a command that only reads the cluster. after is how long the command may print nothing before the
+// notice appears. The caller must run Refresh.
 func NewWaitNotice(stderr io.Writer, terminal bool, after time.Duration) *WaitNotice {
 	now := time.Now()
-	return &WaitNotice{out: stderr, terminal: terminal, after: after, began: now, due: now.Add(after)}
+	return &WaitNotice{out: stderr, terminal: terminal, activity: "reading", after: after, repeat: maxSilence, began: now, due: now.Add(after)}
+}
+
+// NewWorkNotice returns a WaitNotice for a command that also makes changes, and that is never silent for much longer than after.
+func NewWorkNotice(stderr io.Writer, terminal bool, after time.Duration) *WaitNotice {
+	n := NewWaitNotice(stderr, terminal, after)
+	n.activity = "working"
+	n.repeat = after
+	return n
 }
 
 // Refresh shows the notice until ctx ends, and then removes it.
@@ -59,7 +69,7 @@ func (n *WaitNotice) refresh(now time.Time) {
 		return
 	}
 	fmt.Fprintln(n.out, n.text(now))
-	n.due = now.Add(maxSilence)
+	n.due = now.Add(n.repeat)
 }
 
 func (n *WaitNotice) text(now time.Time) string {
@@ -69,7 +79,7 @@ func (n *WaitNotice) text(now time.Time) string {
 			slow = append(slow, plaintext.Line(c.peer))
 		}
 	}
-	text := "still reading after " + now.Sub(n.began).Round(time.Second).String()
+	text := "still " + n.activity + " after " + now.Sub(n.began).Round(time.Second).String()
 	if slow == nil {
 		return text
 	}
@@ -91,15 +101,17 @@ func (n *WaitNotice) Call(peer string) (done func()) {
 }
 
 // Write removes the notice, and writes to the standard error.
-func (n *WaitNotice) Write(b []byte) (int, error) {
+func (n *WaitNotice) Write(b []byte) (int, error) { return n.write(n.out, b) }
+
+func (n *WaitNotice) write(to io.Writer, b []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.clear()
 	if len(b) > 0 {
-		n.midLine = b[len(b)-1] != '\n'
+		n.midLine = b[len(b)-1] != '\n' && !bytes.HasSuffix(b, []byte(eraseLine))
 		n.due = time.Now().Add(n.after)
 	}
-	return n.out.Write(b)
+	return to.Write(b)
 }
 
 // Answered records that the user has answered a question. The Enter key has ended its line, so notices can appear again.
@@ -140,6 +152,18 @@ func (r resultWriter) Write(b []byte) (int, error) {
 	r.notice.end()
 	return r.out.Write(b)
 }
+
+// Beside returns a writer for a standard output that the command writes piece by piece. The notice continues between the pieces.
+func (n *WaitNotice) Beside(stdout io.Writer) io.Writer { return besideWriter{n, stdout} }
+
+type besideWriter struct {
+	notice *WaitNotice
+	out    io.Writer
+}
+
+func (w besideWriter) Fd() uintptr { return descriptor(w.out) }
+
+func (w besideWriter) Write(b []byte) (int, error) { return w.notice.write(w.out, b) }
 
 // descriptor returns the file descriptor of w. If w is not a file, it returns the invalid value that a closed os.File has.
 func descriptor(w io.Writer) uintptr {

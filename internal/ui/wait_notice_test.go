@@ -45,3 +45,24 @@ func TestAWaitNoticeInALogIsAPlainLineNowAndThen(t *testing.T) {
 		}
 	})
 }
+
+func TestAWorkNoticeFillsThePausesAroundThePlanAndTheProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var screen strings.Builder
+		n := NewWorkNotice(&screen, true, 2*time.Second)
+		pass(n, 2)
+		fmt.Fprintln(n.Beside(&screen), "the plan")
+		pass(n, 2)
+
+		progress := &Printer{Out: n, Terminal: true}
+		progress.Print(Event{Event: EventStart, Step: "token"})
+		pass(n, 5)
+		progress.Close()
+		pass(n, 2)
+
+		want := "|still working after 2s|the plan\n|still working after 4s||token: checking||still working after 11s"
+		if got := strings.ReplaceAll(screen.String(), "\r\x1b[K", "|"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
