@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -91,6 +92,43 @@ func NewFleet(c FleetConfig) (*Fleet, error) {
 	}
 	return f, nil
 }
+
+// UseHTTPS sends all further requests to the API of a node over HTTPS, in a Fleet that was made for ViaSSH. A request then takes
+// milliseconds, and each start of pvesh takes 2 s. If a test request fails, nothing changes. No other call may run at the same time.
+func (f *Fleet) UseHTTPS(ctx context.Context, node string) error {
+	i := slices.IndexFunc(f.cfg.Hosts, func(h Host) bool { return h.Name == node })
+	if i < 0 {
+		return unknownNode(node).err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, httpsTestTimeout)
+	defer cancel()
+
+	// Only a server with a certificate that the node has shown over SSH gets the login of root. The user is never asked for another one.
+	certs, err := readCertificates(ctx, f.Shell(node))
+	if err != nil {
+		return err
+	}
+	if err := f.cfg.Certificates.add(certs...); err != nil {
+		return err
+	}
+	api := &nodeAPI{fleet: f, host: f.cfg.Hosts[i]}
+	api.client = sync.OnceValues(api.open)
+	api.learnCount.Add(1)
+
+	client, err := api.client()
+	if err != nil {
+		return err
+	}
+	if _, err := pve.Read[pve.Version](ctx, client, "/version"); err != nil {
+		_ = client.Close() // the error is always nil
+		return err
+	}
+	f.apis[node] = api
+	return nil
+}
+
+// httpsTestTimeout limits the time that UseHTTPS loses behind a firewall that drops packets.
+const httpsTestTimeout = 10 * time.Second
 
 // API returns the API of a node. For a node that is not among the hosts, each request fails.
 func (f *Fleet) API(node string) pve.API {

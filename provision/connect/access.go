@@ -34,35 +34,44 @@ func isUnreachable(err error) bool {
 
 // logIn logs in to a node over SSH as root, and returns its API.
 func (r *Run) logIn(ctx context.Context, node string) (pve.API, error) {
-	if r.fleet == nil {
-		fleet, err := r.LogIn(ctx, node)
-		if err != nil {
-			return nil, err
-		}
-		r.fleet = fleet
+	fleet, err := r.LogIn(ctx, node)
+	if err != nil {
+		return nil, explainLogin(node, err)
 	}
+	r.fleet = fleet
+	if _, err := nodes.Read(ctx, fleet.Shell(node), pve.DefaultFilesRoot+"/.members"); err != nil {
+		return nil, explainLogin(node, err)
+	}
+	r.report("Logged in to " + node + ". Reading the cluster.")
 
+	// The user root@pam can be disabled, and the pveproxy of this node can be down.
+	if err := fleet.UseHTTPS(ctx, node); err != nil && ctx.Err() == nil {
+		r.report("This run uses pvesh, which can take some minutes, because the login to the API of " + node + " has failed: " + err.Error())
+	}
+	return fleet.API(node), nil
+}
+
+// explainLogin returns the error for a login, or a first read over SSH, that has failed.
+func explainLogin(node string, err error) error {
 	const withoutSSH = "; without SSH, use --ask-token"
-	_, err := nodes.Read(ctx, r.fleet.Shell(node), pve.DefaultFilesRoot+"/.members")
 	if refused, is := errors.AsType[*nodes.LoginError](err); is {
 		text := fmt.Sprintf("cannot log in to %s over SSH as root: %v: check the password or your SSH key", node, refused.Err)
-		return nil, &accessError{text + withoutSSH, err}
+		return &accessError{text + withoutSSH, err}
 	}
 	if unknown, is := errors.AsType[*nodes.UnknownHostsError](err); is {
 		text := "the SSH host key is not known, and there is no terminal to ask. Check it, and add --accept-new-host-keys:\n"
-		return nil, &accessError{text + nodes.KeyTable(unknown.Keys), err}
+		return &accessError{text + nodes.KeyTable(unknown.Keys), err}
 	}
+
 	_, isLost := errors.AsType[*nodes.LostError](err)
 	_, hasFailed := errors.AsType[*nodes.CommandError](err)
 	switch {
 	case isLost:
-		return nil, &accessError{err.Error() + ": check the name, and that the node is on" + withoutSSH, err}
+		return &accessError{err.Error() + ": check the name, and that the node is on" + withoutSSH, err}
 	case hasFailed, errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s is no node of Proxmox VE, or pve-cluster does not run there: %w", node, err)
-	case err != nil:
-		return nil, err
+		return fmt.Errorf("%s is no node of Proxmox VE, or pve-cluster does not run there: %w", node, err)
 	}
-	return r.fleet.API(node), nil
+	return err
 }
 
 // endpointOf returns the host and the port of the API that a URL, HOST:PORT or HOST names.

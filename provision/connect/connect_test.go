@@ -25,7 +25,7 @@ func TestAFirstRunEndsWithAWorkingExporterAndASecondChangesNothing(t *testing.T)
 	w := newWorld(t)
 	out := w.connect("https://" + w.host(2) + ":8006/#v1:0")
 	wantText(t, out, "create the user monitor@pve", "create the read-only API token monitor@pve!quorate-watch-", "enable and start quorate@pve",
-		fmt.Sprintf("Status page: https://127.0.0.1:%d/\n", w.port), "The password is in /etc/quorate/pve/password.", "risk: vm:100 has no backup")
+		fmt.Sprintf("Status page: https://127.0.0.1:%d/\n", w.port), "The password is in /etc/quorate/pve/password.", "risk: these guests have no backup: vm:100 (mail)")
 	w.wantWorking("pve", 3)
 
 	for path, file := range w.files("/etc/quorate") {

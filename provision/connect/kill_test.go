@@ -56,9 +56,12 @@ func atSystemctl(w *world, _ *Run, n int) func() bool {
 	}
 }
 
-// afterRequest lets the cluster make a change, and ends the run before it has the answer.
+// afterRequest lets the cluster make a change, and ends the run before it has the answer. The run gets no ticket, so it uses pvesh.
 func afterRequest(w *world, _ *Run, n int) func() bool {
 	w.intercept = func(c pvesim.ShellCommand, simulate func() pvesim.Reply) pvesim.Reply {
+		if c.Words[0] == "perl" {
+			return pvesim.Reply{Exit: 1}
+		}
 		if c.Words[0] == "pvesh" && c.Words[1] != "get" && n > 0 {
 			n--
 			if reply := simulate(); n > 0 {

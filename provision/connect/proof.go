@@ -83,10 +83,10 @@ func readStatus(ctx context.Context, client *http.Client, t *target) (status nod
 func (r *Run) printStatus(t *target, status nodestatus.Answer) {
 	var lines []string
 	for _, p := range status.Problems {
-		lines = append(lines, string(p.Severity)+": "+p.Text)
+		lines = append(lines, string(p.Severity)+": "+p.Sentence())
 	}
 	for _, p := range status.Risks {
-		lines = append(lines, "risk: "+p.Text)
+		lines = append(lines, "risk: "+p.Sentence())
 	}
 
 	if len(lines) == 0 {

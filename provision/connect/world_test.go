@@ -2,6 +2,7 @@ package connect
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -40,6 +41,8 @@ type world struct {
 	port     int
 	program  string
 	password string // that the user types
+
+	forwardedAPI string // answers in the place of the API of the node to which SSH leads; can be ""
 
 	intercept func(pvesim.ShellCommand, func() pvesim.Reply) pvesim.Reply // gets the commands of SSH; can be nil
 	kill      context.CancelFunc                                          // ends the current run
@@ -164,7 +167,7 @@ func (w *world) runUnit(verb, unit string) error {
 		return err
 	}
 	server := &http.Server{ErrorLog: log.New(io.Discard, "", 0), Handler: http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(out).Encode(nodestatus.Answer{Risks: []cluster.Problem{{Text: "vm:100 has no backup"}}})
+		_ = json.NewEncoder(out).Encode(nodestatus.Answer{Risks: []cluster.Problem{{Text: "these guests have no backup", Guests: []cluster.Guest{{ID: "vm:100", Name: "mail"}}}}})
 	})}
 	w.servers[unit] = server
 	w.t.Cleanup(func() { _ = server.Close() })
@@ -178,19 +181,25 @@ func (w *world) logIn(_ context.Context, node string) (*nodes.Fleet, error) {
 	for _, c := range w.clusters {
 		for i := 1; i <= c.Size(); i++ {
 			if n := c.Node(i); hostOf(n.Addr()) == node {
+				host.API = cmp.Or(w.forwardedAPI, n.Addr())
 				host.SSH = n.SSHAddr()
 				host.HostKey = n.SSHHostKey()
 			}
 		}
 	}
-	return nodes.NewFleet(nodes.FleetConfig{Hosts: []nodes.Host{host}, Via: nodes.ViaSSH, SSH: nodes.SSHConfig{User: "root", Password: w.password}})
+	return nodes.NewFleet(nodes.FleetConfig{
+		Hosts: []nodes.Host{host},
+		Via:   nodes.ViaSSH,
+		User:  "root@pam",
+		SSH:   nodes.SSHConfig{User: "root", Password: w.password},
+	})
 }
 
 // newRun returns a run with --yes.
 func (w *world) newRun(node string) *Run {
 	return &Run{
 		Request: Request{Node: node, Prometheus: "http://127.0.0.1:1"},
-		Machine: w.Machine, Program: w.program, FirstPort: w.port, LogIn: w.logIn, Redact: &ui.Redactor{},
+		Machine: w.Machine, Program: w.program, FirstPort: w.port, LogIn: w.logIn, Redact: &ui.Redactor{}, Err: io.Discard,
 		LookupHost: func(_ context.Context, host string) ([]string, error) {
 			return nil, &net.DNSError{Name: host, IsNotFound: true}
 		},
@@ -203,7 +212,7 @@ func (w *world) try(r *Run, command func(*Run, context.Context) (int, error)) (s
 	var out, progress bytes.Buffer
 	run := *r
 	run.Out = &out
-	if run.Err == nil {
+	if run.Err == io.Discard {
 		run.Err = &progress
 	}
 	ctx, cancel := context.WithCancel(w.t.Context())
