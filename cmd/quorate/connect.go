@@ -49,6 +49,8 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 	f.yes = yesFlag(c)
 	c.Flag("remove", "Undo what this command has done for a cluster. Debian's packages stay installed.").BoolVar(&f.remove)
 	c.Flag("replace-rules", "Replace core.yaml even if you have edited it. A copy is kept.").BoolVar(&f.ReplaceRules)
+	c.Flag("edit-managed-files", "Edit prometheus.yml and alertmanager.yml even if they say that a tool such as Ansible writes them. Later runs keep it.").
+		BoolVar(&f.EditManagedFiles)
 	c.Flag("name", "Give the instance and the label cluster this name (default: the name of the cluster; the first instance is pve).").
 		PlaceHolder("NAME").StringVar(&f.Name)
 	c.Flag("page-address", "Link to the status page with this host name or IP address (default: the address from which this machine reaches the cluster). Later runs keep it.").
@@ -77,7 +79,7 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 
 func (f *connectFlags) check() error {
 	hasToken := f.askToken || f.tokenFile != ""
-	hasSettings := len(f.Notify) > 0 || f.Heartbeat != "" || f.PageAddress != "" || f.Prometheus != "" || f.ReplaceRules
+	hasSettings := len(f.Notify) > 0 || f.Heartbeat != "" || f.PageAddress != "" || f.Prometheus != "" || f.EditManagedFiles
 	switch {
 	case f.askToken && f.tokenFile != "":
 		return errors.New("use either --ask-token or --token-file")

@@ -16,6 +16,9 @@ type Selector struct {
 	Guest  int // a VMID
 	Labels map[string]string
 
+	// HasSubject selects only the alerts of Quorate, which have the label subject.
+	HasSubject bool
+
 	// Absence adds the warnings that the absence of Node causes, and that name no node. Labels limit these too.
 	Absence bool
 }
@@ -44,6 +47,9 @@ func (s Selector) matchers() [][]matcher {
 	var labels []matcher
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
 		labels = append(labels, matcher{Name: name, Value: s.Labels[name]})
+	}
+	if s.HasSubject {
+		labels = append(labels, matcher{Name: "subject", Value: ".+", IsRegex: true})
 	}
 	common = append(common, labels...)
 	if s.SparesGuests() {

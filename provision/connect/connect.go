@@ -100,18 +100,19 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 	t.programSum = sha256.Sum256(t.program)
 
 	monitoring, err := stack.Open(ctx, r.Machine, stack.Settings{
-		Cluster:      t.wantRecord.Cluster,
-		Port:         t.wantRecord.Port,
-		PageURL:      t.page.url,
-		CA:           t.page.CA,
-		Password:     t.page.Password,
-		Notify:       r.Notify,
-		Heartbeat:    r.Heartbeat,
-		IsGuest:      r.seemsToBeGuest(ctx, t.cluster),
-		ReplaceRules: r.ReplaceRules,
-		Prometheus:   r.Prometheus,
-		Redact:       r.Redact,
-		Stop:         r.Stop,
+		Cluster:          t.wantRecord.Cluster,
+		Port:             t.wantRecord.Port,
+		PageURL:          t.page.url,
+		CA:               t.page.CA,
+		Password:         t.page.Password,
+		Notify:           r.Notify,
+		Heartbeat:        r.Heartbeat,
+		IsGuest:          r.seemsToBeGuest(ctx, t.cluster),
+		ReplaceRules:     r.ReplaceRules,
+		EditManagedFiles: r.EditManagedFiles,
+		Prometheus:       r.Prometheus,
+		Redact:           r.Redact,
+		Stop:             r.Stop,
 	})
 	if err != nil {
 		return nil, nil, err

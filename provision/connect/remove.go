@@ -30,7 +30,13 @@ func (r *Run) remove(ctx context.Context) error {
 		return err
 	}
 
-	monitoring, err := stack.OpenRemoval(ctx, r.Machine, stack.Settings{Cluster: i.record.Cluster, Port: i.record.Port, Redact: r.Redact})
+	monitoring, err := stack.OpenRemoval(ctx, r.Machine, stack.Settings{
+		Cluster:       i.record.Cluster,
+		Port:          i.record.Port,
+		KeepsExporter: i.record.Before.Active,
+		ReplaceRules:  r.ReplaceRules,
+		Redact:        r.Redact,
+	})
 	if err != nil {
 		return err
 	}

@@ -26,9 +26,10 @@ type Request struct {
 	Prometheus  string // the URL of a Prometheus that runs elsewhere
 	Fingerprint string // of the certificate of Node, confirmed by the user
 
-	Notify       []string
-	Heartbeat    string
-	ReplaceRules bool
+	Notify           []string
+	Heartbeat        string
+	ReplaceRules     bool
+	EditManagedFiles bool
 }
 
 // A Run is one run of the command.

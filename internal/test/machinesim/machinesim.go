@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"os/user"
 	"slices"
@@ -21,7 +22,8 @@ import (
 type Sim struct {
 	*machine.Machine
 
-	Systemd string // its version
+	Systemd string            // its version
+	DNS     map[string]string // the address of each name; the machine has 192.0.2.7 and 2001:db8::7
 
 	// OnUnit is called for start, restart, reload and stop. Its error fails the command. It can be nil.
 	OnUnit func(verb, unit string) error
@@ -40,12 +42,25 @@ func New(t testing.TB) *Sim {
 	s.Machine = &machine.Machine{Root: t.TempDir(), Run: s.run, Clock: wait.WallClock{}, Log: slog.New(slog.DiscardHandler)}
 
 	s.Groups = &machine.Groups{ByName: findGroup, ByID: findGroup}
+	s.Network = &machine.Network{LookupHost: s.lookupHost, Addresses: func() ([]net.Addr, error) {
+		return []net.Addr{&net.IPNet{IP: net.ParseIP("192.0.2.7")}, &net.IPNet{IP: net.ParseIP("2001:db8::7")}}, nil
+	}}
 	for _, dir := range []string{"/etc", "/proc", "/run/systemd/system"} {
 		if err := os.MkdirAll(s.Path(dir), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return s
+}
+
+func (s *Sim) lookupHost(_ context.Context, host string) ([]string, error) {
+	if net.ParseIP(host) != nil {
+		return []string{host}, nil
+	}
+	if address, ok := s.DNS[host]; ok {
+		return []string{address}, nil
+	}
+	return nil, &net.DNSError{Name: host, IsNotFound: true}
 }
 
 func findGroup(nameOrID string) (*user.Group, error) {

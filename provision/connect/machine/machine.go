@@ -26,11 +26,12 @@ const StateDir = "/var/lib/quorate-connect"
 
 // A Machine is this machine, or a folder that stands for it in a test.
 type Machine struct {
-	Root   string // "" for this machine; all paths in plans and in files are without it
-	Run    Runner
-	Groups *Groups // nil for those of this machine
-	Clock  wait.Clock
-	Log    *slog.Logger
+	Root    string // "" for this machine; all paths in plans and in files are without it
+	Run     Runner
+	Groups  *Groups  // nil for those of this machine
+	Network *Network // nil for that of this machine
+	Clock   wait.Clock
+	Log     *slog.Logger
 }
 
 // Groups finds the groups of a machine, as package os/user does.

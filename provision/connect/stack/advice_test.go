@@ -1,9 +1,12 @@
 package stack_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/bundle"
@@ -92,4 +95,90 @@ func TestAdviceForAPatternThatWouldLoadTheCopyOfAnEditedCore(t *testing.T) {
 	if d.read(coreYAML) != shippedCore() {
 		t.Error("core.yaml is not the shipped one")
 	}
+}
+
+func TestAdviceForServicesThatCannotBeUsed(t *testing.T) {
+	d := newDebian(t)
+	d.installTheirs(prometheus, "rule_files: [full.yaml]\n")
+	d.write("/etc/prometheus/full.yaml", "groups: [{name: a, rules: [{record: quorate:node_up, expr: up}]}]\n")
+	run := d.cluster("pve", 9921, topic)
+	advice.Follow(t, "remove these rules", d.try(&run), func(advice.Reason) { d.write(prometheusYML, "rule_files: []\n") })
+
+	d.SetUnit(prometheus, machine.UnitState{Exists: true})
+	advice.Follow(t, "is installed, but does not run: start it", d.try(&run), func(advice.Reason) {
+		must(d.Run(t.Context(), "systemctl", "start", prometheus))
+	})
+}
+
+func TestAdviceForAPrometheusThatHasMovedIntoAContainer(t *testing.T) {
+	container := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
+	defer container.Close()
+	d := newDebian(t)
+	d.ports[prometheus] = portOf(container)
+	d.installTheirs(prometheus, withOwnRules(d, theirPrometheus))
+	theirs := d.read(prometheusYML)
+	run := d.cluster("pve", 9921, topic)
+	d.connect(run)
+
+	d.write("/proc/"+pidOf(prometheus)+"/cmdline", "/usr/bin/conmon\x00")
+	before := len(d.Commands())
+	advice.Follow(t, "but this run would use another", d.try(&run), func(r advice.Reason) {
+		r.Command("quorate connect --remove")
+		plan, _, err := d.applyRemoval(d.removal("pve", 9921), -1)
+		wantText(t, fmt.Sprint(plan, err), "leave it to you to reload prometheus")
+	})
+	wantNoText(t, strings.Join(d.Commands()[before:], "\n"), "HUP")
+	if d.read(prometheusYML) != theirs {
+		t.Errorf("the entries are left:\n%s", d.read(prometheusYML))
+	}
+	wantText(t, d.finish(run, true), "--prometheus http://USER:PASSWORD@localhost:")
+}
+
+func TestAdviceToRenameTheMetricsOfASetupByHand(t *testing.T) {
+	testkit.Slow(t)
+	d := newDebian(t)
+	const job = "  - {job_name: quorate, static_configs: [{targets: ['localhost:9921']}]}\n"
+	d.write(coreYAML, releasedCore())
+	d.installTheirs(prometheus, strings.Replace(theirPrometheus, `# - "first_rules.yml"`, "- core.yaml", 1)+pveExporterJob+job)
+	run := d.cluster("pve", 9921, topic)
+	wantText(t, d.connect(run), "remove your copy of core.yaml from rule_files, and your job for Quorate")
+
+	d.edit(prometheusYML, "  - core.yaml\n", "")
+	d.edit(prometheusYML, regexp.MustCompile(`(?m)^.*job_name: quorate,.*\n`).FindString(d.read(prometheusYML)), "")
+	d.connect(run)
+	wantText(t, d.read(prometheusYML), "replacement: quorate_compat_$1")
+	wantNoText(t, d.read(prometheusYML), "- core.yaml", `- "core.yaml"`)
+}
+
+func TestAdviceForAnEditedBundleInARemoval(t *testing.T) {
+	testkit.Slow(t)
+	d := newDebian(t)
+	installBundle(d, bundle.Cluster{Name: "home", Nodes: []string{"pve1", "pve2"}})
+	d.connect(d.cluster("pve", 9921))
+	d.edit("/etc/prometheus/quorate/rules/core.yaml", "for: 15m", "for: 16m")
+
+	removal := d.removal("pve", 9921)
+	remove := func() error {
+		_, _, err := d.applyRemoval(removal, -1)
+		return err
+	}
+	advice.Follow(t, "must change, but you have edited", remove, func(r advice.Reason) { removal.ReplaceRules = r.Names("--replace-rules") })
+}
+
+func TestThePrintedEntriesForAlertmanagerSendOurAlerts(t *testing.T) {
+	d := newDebian(t).withTools()
+	d.installTheirs(prometheus, ansibleHead+theirPrometheus)
+	d.installTheirs(alertmanager, ansibleHead+theirAlertmanager)
+	d.connect(d.cluster("pve", 9921, topic))
+
+	const copies = machine.StateDir + "/stack/for-alertmanager/"
+	if err := os.CopyFS(d.Path("/etc/prometheus/templates"), os.DirFS(d.Path(copies+"templates"))); err != nil {
+		t.Fatal(err)
+	}
+	d.write(alertmanagerYML, d.read(copies+"entries.yml"))
+	d.edit(alertmanagerYML, "route:\n", "route:\n  receiver: team\n")
+	d.edit(alertmanagerYML, "receivers:\n", "receivers:\n  - name: team\n")
+	wantText(t, must(machine.Exec(t.Context(), "amtool", "check-config", d.Path(alertmanagerYML))), "SUCCESS")
+	d.wantReceivers("quorate-critical", nodeDown...)
+	d.wantReceivers("team", theirOutage...)
 }

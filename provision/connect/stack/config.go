@@ -28,6 +28,12 @@ func (s *Stack) planCheckedEdit(ctx context.Context, svc service, old, text []by
 	if bytes.Equal(old, text) {
 		return nil, nil
 	}
+	if err := s.checkMayEdit(svc); err != nil {
+		return nil, err
+	}
+	if svc.managedNotice != "" {
+		notes = append(notes, svc.managedText()+": copy the marked blocks into the source of that tool, or its next run ends all alerts")
+	}
 	if err := s.checkWithTool(ctx, svc, text, svc.checkArgs...); err != nil {
 		return nil, fmt.Errorf("%s would not be valid, so nothing was changed: %w", svc.config, err)
 	}
@@ -73,10 +79,12 @@ func (s *Stack) edit(file string, text []byte) error {
 	return err
 }
 
+func (svc service) toolPath() string { return path.Join(path.Dir(svc.binary), svc.tool) }
+
 // checkWithTool runs the tool of a service on a text. The tool is not installed yet for a new service of ours, and may be missing for the
 // user's.
 func (s *Stack) checkWithTool(ctx context.Context, svc service, text []byte, args ...string) error {
-	tool := path.Join(path.Dir(svc.binary), svc.tool)
+	tool := svc.toolPath()
 	if !s.m.Exists(tool) {
 		s.m.Log.Debug("not checking a file, because the tool is missing", "tool", tool)
 		return nil

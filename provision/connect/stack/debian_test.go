@@ -118,6 +118,9 @@ func configOf(unit string) string {
 	return alertmanagerYML
 }
 
+// logOf returns the file with what a unit has logged since its last start or reload.
+func logOf(unit string) string { return "/var/log/" + unit }
+
 func pidOf(unit string) string { return strconv.Itoa(100 + len(unit)) }
 
 func (d *debian) address(unit string) string { return "127.0.0.1:" + strconv.Itoa(d.ports[unit]) }
@@ -179,6 +182,8 @@ func (d *debian) run(ctx context.Context, argv ...string) (string, error) {
 		return "", nil
 	case strings.HasPrefix(line, "systemctl show --property=MainPID"):
 		return pidOf(last) + "\n", nil
+	case argv[0] == "journalctl":
+		return d.read(logOf(strings.TrimPrefix(last, "--unit="))), nil
 	case strings.HasPrefix(line, "systemctl kill --signal=HUP"):
 		return "", d.onUnit("reload", last)
 	}
@@ -192,7 +197,7 @@ func (d *debian) onUnit(verb, unit string) error {
 	d.loaded[unit] = d.read(configOf(unit))
 	if verb == "reload" {
 		if daemon := d.daemons[unit]; daemon != nil {
-			return daemon.Process.Signal(syscall.SIGHUP)
+			return errors.Join(os.Truncate(d.Path(logOf(unit)), 0), daemon.Process.Signal(syscall.SIGHUP))
 		}
 		return nil
 	}
@@ -225,6 +230,10 @@ func (d *debian) startDaemon(unit string, args []string) error {
 	}
 
 	daemon := exec.Command(testkit.Program(d.t, unit, unit), append(args, "--config.file="+d.Path(configOf(unit)), storage+d.Path("/var/lib/"+unit))...)
+	d.write(logOf(unit), "")
+	log := must(os.OpenFile(d.Path(logOf(unit)), os.O_WRONLY|os.O_APPEND, 0))
+	defer log.Close()
+	daemon.Stderr = log
 	if err := daemon.Start(); err != nil {
 		return err
 	}
@@ -341,6 +350,11 @@ func (d *debian) applySteps(steps []engine.Step, limit int) (plan string, made i
 				d.t.Errorf("the run does %q, which is not in its plan:\n%s", c.Text, &text)
 			}
 			if err := c.Do(ctx, operation.Reporter{}); err != nil {
+				return text.String(), made, err
+			}
+		}
+		if d.hasDaemons && step.Wait != nil {
+			if err := step.Wait(ctx, operation.Reporter{}); err != nil {
 				return text.String(), made, err
 			}
 		}

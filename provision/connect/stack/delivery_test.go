@@ -150,9 +150,23 @@ func TestRealServicesSendTheTestMessageAndAnAlertWithTheLink(t *testing.T) {
 		t.Errorf("the last heartbeat has no route of ours any more, and is not silenced: %v", alerts)
 	}
 
+	// Neither a change nor a second cluster is a reason for a test message. A new address gets one, and not one for each cluster.
+	quorum.Store(1)
+	labPort, labCA := startExporter(t, "password-of-lab", &quorum)
+	lab := d.cluster("lab", labPort)
+	lab.CA = []byte(labCA)
+	d.connect(lab)
+	wantNoText(t, d.finish(lab, true), "Test message")
+	lab.Notify = []string{"ntfy://" + services.Listener.Addr().String() + "/new?scheme=http"}
+	d.connect(lab)
+	if text := d.finish(lab, true); strings.Count(text, "Test message") != 1 {
+		t.Errorf("want one test message:\n%s", text)
+	}
+	got.await(t, "/new urgent", "Test alert of Quorate lab")
+
 	// The healthy first cluster proves nothing about a second one.
 	otherPort, otherCA := startExporter(t, "another password", &quorum)
-	other := d.cluster("lab", otherPort)
+	other := d.cluster("other", otherPort)
 	other.CA = []byte(otherCA)
 	d.connect(other)
 	if err := must(stack.Open(t.Context(), d.Machine, other)).Finish(t.Context(), &out, false); err == nil || !strings.Contains(err.Error(), "401") {

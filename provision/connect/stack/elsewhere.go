@@ -38,6 +38,9 @@ func (s *Stack) planElsewhere(step string, h handover, notes ...engine.Change) (
 }
 
 func (svc service) elsewhereNote() engine.Change {
+	if svc.managedNotice != "" {
+		return machine.Note(svc.title, svc.managedText()+", so it is not edited: the last lines say what to add")
+	}
 	return machine.Note(svc.title, "the configuration of "+svc.title+" is not on this machine, or is in a container: the last lines say what to add")
 }
 
@@ -67,7 +70,11 @@ func (s *Stack) filesForPrometheus() (files []machine.File, entries string, err 
 		target := net.JoinHostPort(c.pageHost(), strconv.Itoa(c.Port))
 		exporters = append(exporters, c.exporter([]string{target}, add(path.Base(ca.Path), ca.Data), add(path.Base(password.Path), password.Data)))
 	}
-	merged, err := bundle.PrometheusFile{Text: []byte("rule_files:\n"), Dir: forPrometheus}.MergeCore(exporters, ruleFiles)
+	file := bundle.PrometheusFile{Text: []byte("rule_files:\n"), Dir: forPrometheus}
+	if here, others, err := s.countAlertmanagers(); s.prometheus.config != "" && here+others == 0 && err == nil {
+		file.Alertmanager = s.alertmanager.address
+	}
+	merged, err := file.MergeCore(exporters, ruleFiles)
 	return files, commentLine.ReplaceAllString(string(merged.Text), ""), err
 }
 
@@ -92,6 +99,12 @@ var commentLine = regexp.MustCompile(`(?m)^ *#.*\n`)
 
 // instructions says what the user must add to the services that are elsewhere.
 func (s *Stack) instructions() (text string, err error) {
+	for _, svc := range []service{s.prometheus, s.alertmanager} {
+		if svc.owner == elsewhere && svc.managedNotice != "" {
+			text += svc.managedText() + ". Add the entries below to the source of that tool, or run this again with --edit-managed-files.\n"
+		}
+	}
+
 	if s.prometheus.owner == elsewhere {
 		_, entries, err := s.filesForPrometheus()
 		if err != nil {

@@ -122,9 +122,9 @@ func (s *Stack) restore(file string, original []byte) error {
 	return yamledit.RemoveBackups(s.m.Path(file), func(text []byte) bool { return bytes.Equal(text, original) })
 }
 
-// removeEmptyDirs removes dir and its parents, as far as they are empty and in shareDir.
+// removeEmptyDirs removes dir and its parents, as far as they are empty, and in shareDir or for drop-ins.
 func (s *Stack) removeEmptyDirs(dir string) {
-	for strings.HasPrefix(dir, shareDir) && os.Remove(s.m.Path(dir)) == nil {
+	for (strings.HasPrefix(dir, shareDir) || strings.HasSuffix(dir, ".service.d")) && os.Remove(s.m.Path(dir)) == nil {
 		dir = path.Dir(dir)
 	}
 }

@@ -23,8 +23,13 @@ func (s *Stack) findServices(ctx context.Context, find finder) (err error) {
 	if s.prometheus.url = s.want.PrometheusURL; s.prometheus.url != "" {
 		return nil
 	}
-	if s.prometheus, err = find(ctx, s.prometheus.program, s.stored.PrometheusConfig); err != nil || s.prometheus.owner == elsewhere {
+	if s.prometheus, err = find(ctx, s.prometheus.program, s.stored.PrometheusConfig); err != nil {
 		return err
+	}
+	if s.prometheus.config != "" {
+		s.addOwnHosts(ctx)
+	} else if s.stored.AlertmanagerConfig == "" {
+		return nil
 	}
 
 	here, others, err := s.countAlertmanagers()
@@ -35,8 +40,22 @@ func (s *Stack) findServices(ctx context.Context, find finder) (err error) {
 	return err
 }
 
+// findToEdit is findOrChoose, but leaves a file that a tool manages to that tool, unless an earlier run has edited it.
+func (s *Stack) findToEdit(ctx context.Context, p program, knownConfig string) (service, error) {
+	svc, err := s.findOrChoose(ctx, p)
+	if err != nil || svc.owner == elsewhere {
+		return svc, err
+	}
+	text, err := s.m.Read(svc.config)
+	svc.managedNotice = managedNotice(text)
+	if svc.managedNotice != "" && knownConfig == "" && !s.want.EditsManagedFiles {
+		svc.owner = elsewhere
+	}
+	return svc, err
+}
+
 // findOrChoose returns the service that runs, or else the one to install or to start.
-func (s *Stack) findOrChoose(ctx context.Context, p program, _ string) (service, error) {
+func (s *Stack) findOrChoose(ctx context.Context, p program) (service, error) {
 	svc, isRunning, err := s.findUnit(ctx, p)
 	if isRunning || err != nil {
 		return svc, err
@@ -97,7 +116,7 @@ func (s *Stack) checkServices(ctx context.Context) error {
 	if err := cmp.Or(checkNotMoved(s.prometheus, s.stored.PrometheusConfig), checkNotMoved(s.alertmanager, s.stored.AlertmanagerConfig)); err != nil {
 		return err
 	}
-	if s.prometheus.owner == elsewhere && s.want.PrometheusURL == "" {
+	if s.prometheus.config == "" && s.want.PrometheusURL == "" {
 		return s.checkIsPrometheus(ctx)
 	}
 	return s.checkLogin()

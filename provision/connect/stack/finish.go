@@ -14,6 +14,7 @@ import (
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
+	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/notify"
@@ -26,9 +27,9 @@ import (
 // startTime is how long Prometheus may take to scrape a new target after a restart. It first reads its last hours of data.
 const startTime = 3 * time.Minute
 
-// Finish proves that Prometheus scrapes the exporter. With sendTest, it also runs the checks of `quorate check`, and sends a test message.
-// For a service that is elsewhere, it prints what to add.
-func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error {
+// Finish proves that Prometheus scrapes the exporter. With isChanged, it also runs the checks of `quorate check`. It sends a test message
+// only if one is due. For a service that is elsewhere, it prints what to add.
+func (s *Stack) Finish(ctx context.Context, out io.Writer, isChanged bool) error {
 	text, err := s.instructions()
 	if err != nil {
 		return err
@@ -37,38 +38,105 @@ func (s *Stack) Finish(ctx context.Context, out io.Writer, sendTest bool) error 
 		text += "Grafana has the dashboards in its folder Quorate.\n"
 	}
 
-	lacksReceivers := s.alertmanager.owner == elsewhere && len(s.want.Addresses) > 0
-	needsLogin := s.prometheus.url == "" || s.alertmanager.owner == theirs && s.alertmanager.url == ""
-	if s.prometheus.owner == elsewhere || lacksReceivers || needsLogin {
-		s.endSilences(ctx)
-		address := cmp.Or(prom.WithoutLogin(s.prometheus.url), "https://USER:PASSWORD@HOST:PORT")
-		_, err := fmt.Fprintf(out, "%sNo test message was sent. To send one, run `quorate check --prometheus %s --test-alert`.\n", text, address)
-		return err
+	results, err := s.prove(ctx, isChanged, oncePerSubject(out))
+	if isChanged && !s.hasHeartbeat() {
+		results += "If this machine fails, it sends nothing. Unless you watch it already, create a check at healthchecks.io or a similar service, " +
+			"and run this command again with --heartbeat URL.\n"
+	}
+	_, writeErr := io.WriteString(out, s.settings.Redact.Clean(text+results))
+	return cmp.Or(err, writeErr)
+}
+
+// prove checks the way of the alerts as far as it can be read, and returns the lines with the results.
+func (s *Stack) prove(ctx context.Context, isChanged bool, show func(string)) (string, error) {
+	if err := s.endSilences(ctx); err != nil {
+		return "", err
+	}
+	if s.prometheus.owner == elsewhere || s.prometheus.url == "" {
+		return s.testAdvice(), nil
 	}
 
 	p := s.client(s.prometheus.url, "")
-	show := oncePerSubject(out)
 	if err := s.awaitScrape(ctx, p, show); err != nil {
-		return fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)
+		return "", fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)
 	}
-	s.endSilences(ctx) // only now, because Alertmanager may have just started
-	if !sendTest {
-		_, err := io.WriteString(out, text+"Prometheus scrapes the exporter.\n")
-		return err
+	const scrapes = "Prometheus scrapes the exporter.\n"
+	lacksReceivers := s.alertmanager.owner == elsewhere && len(s.want.Addresses) > 0
+	switch {
+	case lacksReceivers, s.alertmanager.needsLogin():
+		return scrapes + s.testAdvice(), nil
+	case !isChanged && !s.want.NeedsTest:
+		return scrapes, nil
 	}
 
-	report, err := promcheck.Run(ctx, p, true, show)
+	proof, err := promcheck.Run(ctx, p, s.want.NeedsTest, show)
+	if err != nil {
+		return "", err
+	}
+	results, isProven := s.describe(proof)
+	if !isProven { // only a message can show that a repair has worked
+		err = errors.New("alerts may not reach you: repair what the lines above name, and run this command again")
+	} else if s.want.NeedsTest {
+		s.silenceSentTests(ctx)
+	}
+	return results, errors.Join(err, s.storeNeedsTest(!isProven))
+}
+
+// hasNewReceiver reports whether the alerts of the run go where no test message has gone: to a new address, or by the user's own routes,
+// which can differ for each cluster.
+func (s *Stack) hasNewReceiver() bool {
+	known := notify.ParseInstalled(strings.Join(s.stored.Addresses, "\n"))
+	isNew := func(a notify.Address) bool {
+		return getsTest(a) && !slices.ContainsFunc(known, func(k notify.Address) bool { return getsTest(k) && k.URL == a.URL })
+	}
+	return slices.ContainsFunc(s.addresses(), isNew) || s.testedKinds() == nil && s.stored.index(s.settings) < 0
+}
+
+func getsTest(a notify.Address) bool { return !a.IsHeartbeat() && a.For != pager.DayReceiver }
+
+func (s *Stack) storeNeedsTest(needsTest bool) error {
+	s.want.NeedsTest = needsTest
+	file, err := storedFile(setupFile, s.want)
 	if err != nil {
 		return err
 	}
-	results, isProven := s.describe(report)
-	if isProven {
-		s.silenceSentTests(ctx)
+	return s.m.Write(file)
+}
+
+// testAdvice returns the line with the command that checks what this run cannot.
+func (s *Stack) testAdvice() string {
+	command := "quorate check --prometheus " + s.urlForUser(s.prometheus)
+	if s.alertmanager.needsLogin() {
+		command += " --alertmanager " + s.urlForUser(s.alertmanager)
 	}
-	if _, err := io.WriteString(out, s.settings.Redact.Clean(text+results)); err != nil || isProven {
-		return err
+	return "No test message was sent. To send one, run `" + command + " --test-alert`.\n"
+}
+
+// needsLogin reports whether a service of this machine has TLS or a login of the user.
+func (svc service) needsLogin() bool { return svc.address != "" && svc.url == "" }
+
+// urlForUser returns the URL of a service, with words in capitals for what only the user knows.
+func (s *Stack) urlForUser(svc service) string {
+	if !svc.needsLogin() {
+		return prom.WithoutLogin(svc.url)
 	}
-	return errors.New("alerts may not reach you: repair what the lines above name, and run this command again")
+	const login = "USER:PASSWORD@"
+	if svc.flag("web.config.file") == "" { // it has asked for a login over HTTP
+		return "http://" + login + svc.address
+	}
+
+	text, _ := s.m.Read(svc.flag("web.config.file")) // a file that cannot be read can have both
+	web, err := yamledit.Parse(text)
+	u := "http://"
+	host := svc.address
+	if err != nil || yamledit.Get(web, "tls_server_config") != nil {
+		u = "https://"
+		host = "HOST:PORT" // the name in the certificate
+	}
+	if err != nil || yamledit.Get(web, "basic_auth_users") != nil {
+		u += login
+	}
+	return u + host + svc.prefix
 }
 
 // oncePerSubject returns a function that prints only the first of the lines "waiting for SUBJECT: STATE" with the same subject.
@@ -80,6 +148,11 @@ func oncePerSubject(out io.Writer) func(line string) {
 			_, _ = fmt.Fprintln(out, plaintext.Line(line)) // Finish reports an error of out
 		}
 	}
+}
+
+// testedKinds returns the services of the addresses that get the test message.
+func (s *Stack) testedKinds() []string {
+	return kindsOf(slices.DeleteFunc(s.addresses(), func(a notify.Address) bool { return !getsTest(a) }))
 }
 
 // describe returns the lines about the targets, the test message and the problems of a report.

@@ -1,7 +1,6 @@
 package stack
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -21,9 +20,8 @@ import (
 const (
 	grafanaUnit = "grafana-server"
 
-	// These give Grafana the password of our Alertmanager.
+	// grafanaEnvFile gives Grafana the password of our Alertmanager, through a drop-in.
 	grafanaEnvFile = "/etc/grafana/quorate-connect.env"
-	grafanaDropIn  = "/etc/systemd/system/" + grafanaUnit + ".service.d/quorate-connect.conf"
 )
 
 func (s *Stack) planGrafana(ctx context.Context) ([]engine.Change, error) {
@@ -44,10 +42,6 @@ func (s *Stack) planGrafanaFiles(ctx context.Context, files []machine.File, note
 	isProvisioning := func(c engine.Change) bool { return !strings.HasPrefix(c.Path, shareDir) }
 	if slices.ContainsFunc(engine.Of(writes, engine.Create), isProvisioning) {
 		notes = append(notes, machine.Note(grafanaUnit, "these dashboards replace those of Quorate that you have imported; first save an edited one as a copy"))
-	}
-	if hasWrites(undo) {
-		notes = append(notes, machine.Note(grafanaUnit, "Grafana keeps the data sources Quorate Prometheus and Quorate Alertmanager: "+
-			"delete them there, unless your own dashboards use them"))
 	}
 	if !slices.ContainsFunc(writes, isProvisioning) && !hasWrites(undo) && !s.m.IsMarked(grafanaUnit) {
 		return slices.Concat(writes, undo, notes), nil
@@ -90,7 +84,7 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 		variables, dropIn := login.ForGrafana(grafanaEnvFile)
 		files = []machine.File{
 			{Path: grafanaEnvFile, Data: []byte(variables), Mode: 0o600, Marks: []string{grafanaUnit}},
-			{Path: grafanaDropIn, Data: []byte(dropIn), Mode: 0o644, Marks: []string{grafanaUnit}},
+			{Path: dropInOf(grafanaUnit), Data: []byte(dropIn), Mode: 0o644, Marks: []string{grafanaUnit}},
 		}
 	}
 
@@ -102,9 +96,11 @@ func (s *Stack) grafanaFiles() (files []machine.File, notes []engine.Change, err
 	provisioning, err := setup.Provisioning()
 	for _, f := range provisioning {
 		file := path.Join(path.Dir(f.Path), path.Base(install.GrafanaOfConnect))
-		// A data source outlasts its file, and Grafana refuses to delete one that is not editable.
-		text := bytes.ReplaceAll(f.Data, []byte("    access: proxy\n"), []byte("    access: proxy\n    editable: true\n"))
-		files = append(files, machine.File{Path: file, Data: text, Mode: 0o644, Marks: []string{grafanaUnit}})
+		// The data sources are not editable, because Grafana does not start after one was renamed. So they must go with their file.
+		if file == install.GrafanaOfConnect {
+			f.Data = append(f.Data, "prune: true\n"...)
+		}
+		files = append(files, machine.File{Path: file, Data: f.Data, Mode: 0o644, Marks: []string{grafanaUnit}})
 	}
 	return files, nil, err
 }

@@ -404,7 +404,25 @@ func TestARemovalLeavesAPrometheusThatNoRunHasEdited(t *testing.T) {
 func TestAnAlertmanagerOnAnotherMachineIsNotInstalledHere(t *testing.T) {
 	d := newDebian(t)
 	d.installTheirs(prometheus, strings.Replace(theirPrometheus, "ALERTMANAGER", "alerts.example:9093", 1))
+	d.DNS = map[string]string{"alerts.example": "192.0.2.8"}
 	plan := d.connect(d.cluster("pve", 9921))
 	wantText(t, plan, "the configuration of Alertmanager is not on this machine", "edit "+prometheusYML)
 	wantNoText(t, plan, "install Debian")
+}
+
+func TestEachNameOfThisMachineFindsItsAlertmanagerAndItsExporter(t *testing.T) {
+	for _, host := range []string{"watch.school.example", "alias.example", "[2001:db8::7]", "127.0.1.1"} {
+		d := newDebian(t)
+		d.DNS = map[string]string{"watch.school.example": "192.0.2.7", "alias.example": "127.0.1.1", "other.example": "192.0.2.8"}
+		d.installTheirs(prometheus, strings.Replace(theirPrometheus, "ALERTMANAGER", host+":9093", 1)+
+			"  - {job_name: old, static_configs: [{targets: ['"+host+":9921']}]}\n"+
+			"  - {job_name: other, static_configs: [{targets: ['other.example:9921']}]}\n")
+		d.installTheirs(alertmanager, theirAlertmanager)
+
+		plan := d.connect(d.cluster("pve", 9921, topic))
+		wantNoText(t, plan, "not on this machine", "another machine")
+		wantText(t, d.read(alertmanagerYML), "ntfy.example/topic")
+		wantText(t, d.read(prometheusYML), "\n  - {job_name: other", "job: old")
+		wantNoText(t, d.read(prometheusYML), "\n  - {job_name: old")
+	}
 }

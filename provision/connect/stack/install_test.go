@@ -2,6 +2,7 @@ package stack_test
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -298,12 +299,39 @@ func TestGrafanaGetsTheDashboardsBesideItsOwn(t *testing.T) {
 	wantText(t, d.connect(d.cluster("pve", 9921)), "restart grafana-server")
 	source := d.read("/etc/grafana/provisioning/datasources/quorate-connect.yaml")
 	wantText(t, source, "url: http://"+d.address(prometheus), "uid: quorate-connect-prometheus", "isDefault: false")
-	if n := strings.Count(source, "    editable: true\n"); n != 2 {
-		t.Errorf("%d of 2 data sources can be deleted after a removal:\n%s", n, source)
+	if yamledit.Text(must(yamledit.Parse([]byte(source))), "prune") != "true" || strings.Contains(source, "editable") {
+		t.Errorf("the data sources can be renamed, or outlast their file:\n%s", source)
 	}
 	wantText(t, d.read("/etc/grafana/provisioning/dashboards/quorate-connect.yaml"), "path: "+d.Path("/usr/local/share/quorate/dashboards"))
 	wantText(t, d.read("/usr/local/share/quorate/dashboards/quorate-cluster.json"), `"value": "quorate-connect-prometheus"`)
 
 	d.remove("pve", 9921)
 	d.wantFiles(before)
+}
+
+func TestOnlyTheServicesThatARunInstallsRestartAfterACrash(t *testing.T) {
+	dropIn := func(unit string) string { return "/etc/systemd/system/" + unit + ".service.d/quorate-connect.conf" }
+	d := newDebian(t)
+	d.installTheirs(prometheus, theirPrometheus)
+	run := d.cluster("pve", 9921, topic)
+	d.connect(run)
+	wantText(t, d.read(dropIn(alertmanager)), "[Unit]\nStartLimitIntervalSec=0\n", "[Service]\nRestart=always\n")
+	if d.Exists(dropIn(prometheus)) {
+		t.Error("the unit of the user is changed")
+	}
+
+	// An older version has written no drop-in.
+	if err := d.Remove(dropIn(alertmanager)); err != nil {
+		t.Fatal(err)
+	}
+	before := len(d.Commands())
+	d.connect(run)
+	commands := strings.Join(d.Commands()[before:], "\n")
+	wantText(t, commands, "systemctl daemon-reload")
+	wantNoText(t, commands, "systemctl restart")
+
+	d.remove("pve", 9921)
+	if d.Exists(filepath.Dir(dropIn(alertmanager))) {
+		t.Error("the directory of the drop-in is left")
+	}
 }

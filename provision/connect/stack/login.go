@@ -89,7 +89,7 @@ func (s *Stack) loginAdvice() string {
 // planLogin returns the changes that write the two files. Alertmanager needs the hash at its first start. The password needs the group of
 // Prometheus, which its package creates. A run that is killed between them loses the password, and the next one makes a new pair.
 func (s *Stack) planLogin() (hash, password []engine.Change, err error) {
-	if s.prometheus.owner == elsewhere {
+	if s.prometheus.config == "" {
 		return nil, nil, nil
 	}
 	// A Prometheus that lacks the file of its password sends nothing, even to an Alertmanager that needs none.

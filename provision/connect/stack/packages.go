@@ -105,7 +105,11 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	changes = append(changes, hash...)
+	restarts, err := s.planRestarts(s.restartFiles())
+	if err != nil {
+		return nil, err
+	}
+	changes = slices.Concat(changes, hash, restarts)
 
 	var missing []string
 	for _, svc := range []service{s.prometheus, s.alertmanager} {
@@ -132,6 +136,43 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 		changes = append(changes, install)
 	}
 	return append(changes, password...), nil
+}
+
+// restartSettings make systemd restart a service after each crash. Debian 13's unit of Prometheus does not after a panic, as on a full disk.
+const restartSettings = `# Written by ` + "`quorate connect`" + `, so that the service starts again after a crash.
+[Unit]
+StartLimitIntervalSec=0
+
+[Service]
+Restart=always
+RestartSec=5
+`
+
+// systemdMark is set until systemd has read the restartSettings.
+const systemdMark = "systemd"
+
+// restartFiles returns a drop-in for each service of ours.
+func (s *Stack) restartFiles() (files []machine.File) {
+	for _, svc := range []service{s.prometheus, s.alertmanager} {
+		if svc.owner == ours {
+			files = append(files, machine.File{Path: dropInOf(svc.unit), Data: []byte(restartSettings), Mode: 0o644, Marks: []string{systemdMark}})
+		}
+	}
+	return files
+}
+
+func dropInOf(unit string) string {
+	return "/etc/systemd/system/" + unit + ".service.d/quorate-connect.conf"
+}
+
+// planRestarts returns the changes after which systemd has only these drop-ins of restartFiles. They need no restart of a service.
+func (s *Stack) planRestarts(files []machine.File) ([]engine.Change, error) {
+	writes, undo, err := s.planFiles(programsStep, files, systemdMark)
+	changes := append(writes, undo...)
+	if hasWrites(changes) || s.m.IsMarked(systemdMark) {
+		changes = append(changes, s.m.UnitChange("init.scope", "reload systemd", []string{machine.DaemonReload}, systemdMark))
+	}
+	return changes, err
 }
 
 func (s *Stack) planFirstFiles(svc service) ([]engine.Change, error) {

@@ -171,11 +171,25 @@ func (s *Stack) withoutOurEntries(text []byte) ([]byte, error) {
 func (s *Stack) lacksGraceFlag() bool { return s.prometheus.flag("rules.alert.for-grace-period") == "" }
 
 // mayAddGraceFlag reports whether the user's Prometheus lacks graceFlag, and has no rule that the flag could change.
-func (s *Stack) mayAddGraceFlag(loaded bundle.Loaded) bool {
+func (s *Stack) mayAddGraceFlag(ctx context.Context, loaded bundle.Loaded) bool {
 	svc := s.prometheus
 	text, err := s.m.Read(svc.argsFile())
 	usesArgsFile := err == nil && svc.binary == svc.debianBinary() && len(argsLine.FindAll(text, -1)) == 1 && slices.Equal(argsIn(text), svc.args)
-	return svc.owner == theirs && usesArgsFile && s.lacksGraceFlag() && len(loaded.OwnRules) == 0
+	mayEdit := managedNotice(text) == "" || s.want.EditsManagedFiles
+	return svc.owner == theirs && usesArgsFile && mayEdit && s.lacksGraceFlag() && len(loaded.OwnRules) == 0 && s.wouldRestart(ctx)
+}
+
+// wouldRestart reports whether Prometheus would start with the files that it has now. It can still run with older ones.
+func (s *Stack) wouldRestart(ctx context.Context) bool {
+	tool := s.prometheus.toolPath()
+	if !s.m.Exists(tool) {
+		return true
+	}
+	_, err := s.m.Run(ctx, tool, "check", "config", s.m.Path(s.prometheus.config))
+	if err != nil {
+		s.m.Log.Debug("Prometheus gets no new flag, because it may not start again") // the error can quote a secret
+	}
+	return err == nil
 }
 
 // planGraceFlag edits the arguments of the user's Prometheus, if they are to get graceFlag, or have got it.

@@ -18,10 +18,11 @@ import (
 // A Removal undoes what the steps of a Stack have done for one cluster.
 type Removal struct {
 	*Stack
-	cluster cluster
+	cluster        cluster
+	staysMonitored bool
 }
 
-// OpenRemoval is like Open. Of the settings, it needs Cluster and Port.
+// OpenRemoval is like Open. Of the settings, it needs Cluster, Port and KeepsExporter.
 func OpenRemoval(ctx context.Context, m *machine.Machine, settings Settings) (*Removal, error) {
 	s, err := newStack(m, settings)
 	if err != nil {
@@ -42,6 +43,7 @@ func OpenRemoval(ctx context.Context, m *machine.Machine, settings Settings) (*R
 	if err := r.findServices(ctx, r.findEdited); err != nil {
 		return nil, err
 	}
+	r.staysMonitored = r.readStaysMonitored(ctx)
 	return r, r.tryPlans(ctx, r.Steps())
 }
 
@@ -53,14 +55,14 @@ func (r *Removal) Steps() []engine.Step {
 	case len(r.want.Clusters) > 0:
 		return []engine.Step{
 			{Name: grafanaStep, Title: "dashboards", Plan: r.planGrafana},
-			{Name: prometheusStep, Title: "scrape job and alert rules", Plan: r.planWithoutJob},
+			{Name: prometheusStep, Title: "scrape job and alert rules", Plan: r.planWithoutJob, Wait: r.awaitLoad(r.prometheus)},
 			{Name: programsStep, Title: "stored settings of the monitoring", Plan: r.planSetup},
 		}
 	}
 	return []engine.Step{
 		{Name: grafanaStep, Title: "dashboards", Plan: r.planOldGrafana},
-		{Name: prometheusStep, Title: "scrape job and alert rules", Plan: r.planOldPrometheus},
-		{Name: alertmanagerStep, Title: "messages", Plan: r.planOldAlertmanager},
+		{Name: prometheusStep, Title: "scrape job and alert rules", Plan: r.planOldPrometheus, Wait: r.awaitLoad(r.prometheus)},
+		{Name: alertmanagerStep, Title: "messages", Plan: r.planOldAlertmanager, Wait: r.awaitLoad(r.alertmanager)},
 		{Name: programsStep, Title: "stored settings of the monitoring", Plan: r.planForgetting},
 	}
 }
@@ -71,10 +73,14 @@ func (r *Removal) findEdited(ctx context.Context, p program, knownConfig string)
 		return unmanaged(p), nil
 	}
 	svc, isRunning, err := r.findUnit(ctx, p)
-	if !isRunning {
+	if svc.owner == elsewhere {
+		svc = debianService(p, theirs, nil)
+		svc.isReplaced = true
+	}
+	if !isRunning || svc.isReplaced {
 		svc.config = knownConfig
 	}
-	return svc, cmp.Or(err, checkNotMoved(svc, knownConfig))
+	return svc, err
 }
 
 func (r *Removal) planOldGrafana(ctx context.Context) ([]engine.Change, error) {
@@ -84,7 +90,8 @@ func (r *Removal) planOldGrafana(ctx context.Context) ([]engine.Change, error) {
 // planWithoutJob removes one of several clusters from Prometheus.
 func (r *Removal) planWithoutJob(ctx context.Context) ([]engine.Change, error) {
 	if r.prometheus.owner == elsewhere {
-		return r.planElsewhere(prometheusStep, r.filesForPrometheus, r.byHandNote(r.prometheus))
+		changes, err := r.planElsewhere(prometheusStep, r.filesForPrometheus, r.byHandNote(r.prometheus))
+		return r.afterEndOfAlerts(changes), err
 	}
 
 	changes, _, err := r.planPrometheusEntries(ctx)
@@ -100,7 +107,7 @@ func (r *Removal) planOldPrometheus(ctx context.Context) ([]engine.Change, error
 	svc := r.prometheus
 	if svc.owner == elsewhere {
 		undo, err := r.planUndo(prometheusStep, nil)
-		return append(undo, r.byHandNote(svc)), err
+		return append(r.afterEndOfAlerts(undo), r.byHandNote(svc)), err
 	}
 
 	changes, text, err := r.planPrometheusEntries(ctx)
@@ -126,11 +133,15 @@ func (r *Removal) planPrometheusEntries(ctx context.Context) ([]engine.Change, [
 		edit = r.planEdit(r.prometheus, u.old, u.Text, "remove the entries for "+r.cluster.Name, u.Notes)
 	}
 
-	changes := slices.Concat(u.writes, edit, u.undo, u.advice)
-	if hasWrites(changes) {
-		changes = append(r.planEndOfAlerts(), changes...)
+	return r.afterEndOfAlerts(slices.Concat(u.writes, edit, u.undo, u.advice)), u.Text, nil
+}
+
+// afterEndOfAlerts begins the changes for Prometheus with a silence, unless they are complete.
+func (r *Removal) afterEndOfAlerts(changes []engine.Change) []engine.Change {
+	if !hasWrites(changes) {
+		return changes
 	}
-	return changes, u.Text, nil
+	return slices.Insert(changes, 0, r.planEndOfAlerts())
 }
 
 // planOldAlertmanager gives Alertmanager the files that it had before the first run.
@@ -195,13 +206,14 @@ func (r *Removal) planStopOrReload(ctx context.Context, svc service, text []byte
 	return changes, nil
 }
 
-// planForgetting returns the last change of a removal.
+// planForgetting returns the last changes of a removal.
 func (r *Removal) planForgetting(context.Context) ([]engine.Change, error) {
 	if !r.m.Exists(setupFile) {
 		return nil, nil
 	}
 
-	return []engine.Change{machine.Change(stateDir, "remove "+stateDir+", and the copies of files that have nothing of yours", func(context.Context) error {
+	changes, err := r.planRestarts(nil)
+	return append(changes, machine.Change(stateDir, "remove "+stateDir+", and the copies of files that have nothing of yours", func(context.Context) error {
 		if err := errors.Join(r.removeBackups(r.prometheus), r.removeBackups(r.alertmanager), r.removeBackupsOfArgs()); err != nil {
 			return err
 		}
@@ -213,7 +225,7 @@ func (r *Removal) planForgetting(context.Context) ([]engine.Change, error) {
 			}
 		}
 		return os.RemoveAll(r.m.Path(stateDir))
-	})}, nil
+	})), err
 }
 
 // removeBackups removes the copies of a configuration that equal it, and those that runs have made of their own results.

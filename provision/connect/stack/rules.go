@@ -41,7 +41,7 @@ func (s *Stack) chooseRules(ctx context.Context) error {
 		return fmt.Errorf("it loads the full set from %s, beside which the core must not run: remove these rules, or use "+
 			"another machine", s.unrooted(loaded.FullSetFile))
 	}
-	s.want.AddsGraceFlag = s.want.AddsGraceFlag || s.mayAddGraceFlag(loaded)
+	s.want.AddsGraceFlag = s.want.AddsGraceFlag || s.mayAddGraceFlag(ctx, loaded)
 
 	core := s.unrooted(loaded.CoreFile)
 	hasTheirCore := false

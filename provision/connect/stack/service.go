@@ -54,7 +54,7 @@ const (
 	ours
 )
 
-// A service is a program as this machine has it. For one that is elsewhere, only url can be set.
+// A service is a program as this machine has it. One that is elsewhere has only its address, unless a tool manages it.
 type service struct {
 	program
 	owner owner
@@ -66,6 +66,18 @@ type service struct {
 	group   string // of its process
 	address string // HOST:PORT from this machine
 	url     string // "" if it needs TLS or a login of the user
+	prefix  string // the path of its URL
+
+	managedNotice string // the line in which its configuration says that a tool writes it
+	isReplaced    bool   // its unit now runs another program, such as a container
+}
+
+// editedConfig returns the file that a run edits, or "".
+func (svc service) editedConfig() string {
+	if svc.owner == elsewhere {
+		return ""
+	}
+	return svc.config
 }
 
 // unmanaged returns a service that listens on the usual port, and whose configuration is unknown.
@@ -100,8 +112,9 @@ func (svc service) withArgs(args []string) service {
 	if external, err := url.Parse(svc.flag("web.external-url")); err == nil && prefix == "" {
 		prefix = external.Path
 	}
+	svc.prefix = strings.TrimSuffix(path.Join("/", prefix), "/")
 	if svc.flag("web.config.file") == "" || svc.hasOurLogin() {
-		svc.url = "http://" + svc.address + strings.TrimSuffix(path.Join("/", prefix), "/")
+		svc.url = "http://" + svc.address + svc.prefix
 	}
 	return svc
 }

@@ -2,7 +2,6 @@ package stack_test
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"net/http/httptest"
 	"sync/atomic"
@@ -11,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/provision/connect/stack"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // wantSilenced waits until Alertmanager has an alert with the labels, and checks whether it is silenced.
@@ -41,24 +40,41 @@ func TestARemovalSilencesOnlyItsOwnAlertsUntilTheNextRun(t *testing.T) {
 	d.installTheirs(alertmanager, "route: {receiver: team}\nreceivers: [{name: team}]\n")
 	d.wantSilenced(false, map[string]string{"alertname": "Started"})
 
-	port, ca := startExporter(t, "password-of-pve", &atomic.Int32{})
+	var quorum atomic.Int32
+	quorum.Store(1)
+	port, ca := startExporter(t, "password-of-pve", &quorum)
 	run := d.cluster("pve", port, "ntfy://"+services.Listener.Addr().String()+"/topic?scheme=http")
 	run.CA = []byte(ca)
 	run.Heartbeat = services.URL + "/beat"
 	linked := map[string]string{"alertname": "NodeDown", "subject": "quorum", "cluster": "pve", "status_page": run.PageURL}
-	byHand := map[string]string{"alertname": "NodeDown", "subject": "quorum", "cluster": "pve"}
+	vanished := map[string]string{"alertname": "ClusterUnreachable", "subject": "quorum", "cluster": "pve"} // its link is gone with the job
+	ofAnother := map[string]string{"alertname": "ClusterUnreachable", "subject": "quorum", "cluster": "lab"}
+	ofTheUser := map[string]string{"alertname": "NodeDown", "cluster": "pve"}
 	heartbeat := map[string]string{"alertname": "Heartbeat", "sender": "quorate"}
 	d.connect(run)
 
 	d.remove("pve", port)
 	d.wantSilenced(true, linked)
 	d.wantSilenced(true, heartbeat)
-	d.wantSilenced(false, byHand)
+	d.wantSilenced(true, vanished)
+	d.wantSilenced(false, ofAnother)
+	d.wantSilenced(false, ofTheUser)
+	if all := must(d.asRoot().Silences(t.Context())); time.Until(all[len(all)-1].Ends) < 24*time.Hour {
+		t.Errorf("the rules remember the cluster longer than the silences last: %v", all)
+	}
 
 	d.connect(run)
-	if err := must(stack.Open(t.Context(), d.Machine, run)).Finish(t.Context(), io.Discard, false); err != nil {
-		t.Fatal(err)
-	}
+	d.finish(run, true)
 	d.wantSilenced(false, linked)
+	d.wantSilenced(false, vanished)
 	d.wantSilenced(false, heartbeat)
+}
+
+func TestARemovalSilencesAClusterForADayOnlyIfNothingMonitorsItAfterwards(t *testing.T) {
+	d := newDebian(t)
+	installByHand(d)
+	d.connect(d.cluster("pve", 9921))
+	d.connect(d.cluster("new", 9941))
+	wantText(t, d.remove("new", 9941), "silence the last alerts of new for "+human.Duration(25*time.Hour))
+	wantText(t, d.remove("pve", 9921), "silence the last alerts of pve for "+human.Duration(11*time.Minute))
 }

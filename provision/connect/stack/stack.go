@@ -1,7 +1,7 @@
 // Package stack sets up the Prometheus, the Alertmanager and the Grafana of this machine for `quorate connect`.
 //
 // Open finds the programs. Each is ours (Debian's package, installed by us), theirs (the user's, in whose file we keep marked blocks), or
-// elsewhere (we only say what to add).
+// elsewhere (its file is not here, or a tool manages it; we only say what to add).
 //
 // The wanted state depends only on the stored setup, which lists the clusters and the addresses, and on the user's part of each file. So
 // the first run and an upgrade are the same steps. A Removal has steps of its own. The journal has what only an undo needs.
@@ -46,6 +46,9 @@ type Settings struct {
 	ReplaceRules bool     // also replace a rule file that the user has edited
 	Prometheus   string   // the URL of a Prometheus on another machine, or ""
 
+	EditManagedFiles bool // also edit a configuration that says that a tool writes it
+	KeepsExporter    bool // after a removal, the exporter runs as it did before the first run
+
 	Redact *ui.Redactor
 	Stop   <-chan struct{} // closing it ends a long wait; can be nil
 
@@ -66,8 +69,9 @@ type Stack struct {
 	stored setup // before this run
 	want   setup // after it
 
-	journal journal       // as it is stored now
-	login   install.Login // empty before readLogin
+	loads   map[string]load // by unit: those of this run whose result is unknown
+	journal journal         // as it is stored now
+	login   install.Login   // empty before readLogin
 }
 
 // Open reads the machine, and changes nothing. It returns each error that would stop a step.
@@ -76,7 +80,7 @@ func Open(ctx context.Context, m *machine.Machine, settings Settings) (*Stack, e
 	if err != nil {
 		return nil, err
 	}
-	if err := s.findServices(ctx, s.findOrChoose); err != nil {
+	if err := s.findServices(ctx, s.findToEdit); err != nil {
 		return nil, err
 	}
 	if err := s.checkServices(ctx); err != nil {
@@ -91,7 +95,7 @@ func Open(ctx context.Context, m *machine.Machine, settings Settings) (*Stack, e
 
 // newStack returns a Stack that wants the stored clusters, with the addresses of the run.
 func newStack(m *machine.Machine, settings Settings) (*Stack, error) {
-	s := &Stack{m: m, settings: settings, stored: setup{Version: formatVersion}}
+	s := &Stack{m: m, settings: settings, stored: setup{Version: formatVersion}, loads: map[string]load{}}
 	s.journal = journal{Version: formatVersion, Files: map[string]ownedFile{}}
 	if err := cmp.Or(readStored(m, setupFile, &s.stored, &s.stored.Version), readStored(m, journalFile, &s.journal, &s.journal.Version)); err != nil {
 		return nil, err
@@ -100,6 +104,7 @@ func newStack(m *machine.Machine, settings Settings) (*Stack, error) {
 	s.want = s.stored
 	s.want.Clusters = slices.Clone(s.stored.Clusters)
 	s.want.PrometheusURL = cmp.Or(settings.Prometheus, s.stored.PrometheusURL)
+	s.want.EditsManagedFiles = settings.EditManagedFiles || s.stored.EditsManagedFiles
 	return s, s.chooseAddresses()
 }
 
@@ -120,9 +125,9 @@ func (s *Stack) PrometheusURL() string { return s.prometheus.url }
 func (s *Stack) Steps() []engine.Step {
 	return []engine.Step{
 		{Name: programsStep, Title: "programs that store metrics and send messages", Plan: s.planPrograms},
-		{Name: alertmanagerStep, Title: "messages", Plan: s.planAlertmanager},
-		{Name: prometheusStep, Title: "scrape job and alert rules", Plan: s.planPrometheus},
-		{Name: "rules", Title: "alert rules of this version", Plan: s.planCoreUpgrade},
+		{Name: alertmanagerStep, Title: "messages", Plan: s.planAlertmanager, Wait: s.awaitLoad(s.alertmanager)},
+		{Name: prometheusStep, Title: "scrape job and alert rules", Plan: s.planPrometheus, Wait: s.awaitLoad(s.prometheus)},
+		{Name: "rules", Title: "alert rules of this version", Plan: s.planCoreUpgrade, Wait: s.awaitLoad(s.prometheus)},
 		{Name: grafanaStep, Title: "dashboards", Plan: s.planGrafana},
 	}
 }
@@ -141,8 +146,9 @@ func (s *Stack) chooseSetup(ctx context.Context) error {
 	c.CA = string(s.settings.CA)
 	c.Password = s.settings.Password
 
-	s.want.PrometheusConfig = s.prometheus.config
-	s.want.AlertmanagerConfig = s.alertmanager.config
+	s.want.PrometheusConfig = s.prometheus.editedConfig()
+	s.want.AlertmanagerConfig = s.alertmanager.editedConfig()
+	s.want.NeedsTest = s.stored.NeedsTest || s.hasNewReceiver()
 	if err := s.chooseRules(ctx); err != nil {
 		return fmt.Errorf("%s: %w", s.prometheus.config, err)
 	}

@@ -39,6 +39,9 @@ type setup struct {
 
 	HadBundleBlocks bool `json:"had_bundle_blocks,omitempty"` // `quorate bundle alertmanager` had edited the user's file
 	AddsGraceFlag   bool `json:"adds_grace_flag,omitempty"`
+
+	EditsManagedFiles bool `json:"edits_managed_files,omitempty"`
+	NeedsTest         bool `json:"needs_test,omitempty"` // the next run sends a test message
 }
 
 // A cluster is one exporter on this machine.
