@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/connect/stack"
 	"github.com/quorate/quorate/provision/engine"
@@ -31,6 +32,7 @@ type target struct {
 	wantFlags  flagsFile
 	api        apiSettings
 	page       page
+	watched    alertpath.Stack
 	program    []byte
 	programSum [sha256.Size]byte
 }
@@ -48,7 +50,8 @@ func (r *Run) connect(ctx context.Context) error {
 		return err
 	}
 
-	steps := inOrder(append([]engine.Step{r.recordStep(t), r.tokenStep(t), r.programStep(t), r.exporterStep(t)}, monitoring.Steps()...))
+	own := []engine.Step{r.recordStep(t), r.tokenStep(t), r.programStep(t), r.exporterStep(t)}
+	steps := inOrder(slices.Concat(own, monitoring.Steps(), []engine.Step{r.otherWatchesStep(t)}))
 	plan, err := r.confirm(ctx, t.wantRecord.Cluster, steps)
 	if err != nil {
 		return err
@@ -115,6 +118,9 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		Stop:             r.Stop,
 	})
 	if err != nil {
+		return nil, nil, err
+	}
+	if t.watched, err = monitoring.ForWatch(); err != nil {
 		return nil, nil, err
 	}
 	t.wantFlags = t.flags.withBlock(t.flagsBlock(monitoring.PrometheusURL()))

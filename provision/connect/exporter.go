@@ -27,7 +27,9 @@ const (
 var exampleAlerts string
 
 // ownFiles returns the names of the files of an instance that a run can replace.
-func ownFiles() []string { return append([]string{flagsName, tokenName, caName}, pageFiles()...) }
+func ownFiles() []string {
+	return append([]string{flagsName, tokenName, caName, watchName}, pageFiles()...)
+}
 
 // privateFile returns a file that only root can read, and whose change needs a restart of the instance.
 func (i instance) privateFile(name string, data []byte) machine.File {
@@ -140,10 +142,11 @@ func (r *Run) noteOtherPrograms(t *target) (notes []engine.Change, _ error) {
 // dropInFile returns the settings that the unit needs for the page. As a drop-in, they also apply to a user's own copy of the unit.
 func (t *target) dropInFile() machine.File {
 	text := "# Written by `quorate connect`, which overwrites your changes.\n" + t.programLine() + "[Service]\n"
-	for _, name := range []string{secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets} {
+	for _, name := range []string{secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets, watchName} {
 		text += "LoadCredential=" + name + ":" + t.file(name) + "\n"
 	}
 	text += "Environment=" + exporter.AlertsVariable + "=" + t.file(alertsName) + "\n"
+	text += "Environment=" + exporter.WatchVariable + "=" + watchName + "\n"
 	return machine.File{Path: t.dropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{t.unit()}}
 }
 
@@ -178,7 +181,7 @@ func (r *Run) exporterStep(t *target) engine.Step {
 			alerts.Text = "write examples of own limits and exceptions to " + alerts.Path
 			files = append(files, alerts)
 		}
-		files = append(append(files, t.page.files(t.instance)...), t.dropInFile(), t.privateFile(flagsName, t.wantFlags.text()))
+		files = append(append(files, t.page.files(t.instance)...), t.watchFile(), t.dropInFile(), t.privateFile(flagsName, t.wantFlags.text()))
 		writes, err := r.Machine.PlanFiles(files...)
 		if err != nil {
 			return nil, err
