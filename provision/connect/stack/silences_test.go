@@ -78,3 +78,38 @@ func TestARemovalSilencesAClusterForADayOnlyIfNothingMonitorsItAfterwards(t *tes
 	wantText(t, d.remove("new", 9941), "silence the last alerts of new for "+human.Duration(25*time.Hour))
 	wantText(t, d.remove("pve", 9921), "silence the last alerts of pve for "+human.Duration(11*time.Minute))
 }
+
+func TestTheRemovalOfOneOfTwoClustersSendsNothing(t *testing.T) {
+	testkit.ReleaseOnly(t)
+	d := newDebian(t)
+	d.hasDaemons = true
+	var got inbox
+	services := httptest.NewServer(&got)
+	defer services.Close()
+
+	var quorum atomic.Int32
+	quorum.Store(1)
+	ports := map[string]int{}
+	for _, name := range []string{"pve", "lab"} {
+		port, ca := startExporter(t, "password-of-"+name, &quorum)
+		ports[name] = port
+		run := d.cluster(name, port, "ntfy://"+services.Listener.Addr().String()+"/topic?scheme=http")
+		run.CA = []byte(ca)
+		d.connect(run)
+		d.finish(run, true)
+	}
+	d.remove("lab", ports["lab"])
+
+	testkit.Poll{Every: time.Second, Limit: 10 * time.Minute}.Until(t, "the alert about the removed cluster", func() bool {
+		alerts := must(d.asRoot().Alerts(t.Context(), `alertname="ClusterUnreachable"`, `cluster="lab"`))
+		if len(alerts) > 0 && !alerts[0].IsSuppressed() {
+			t.Fatalf("it is sent: %v", alerts)
+		}
+		return len(alerts) > 0
+	})
+	got.mu.Lock()
+	defer got.mu.Unlock()
+	if len(got.messages) != 1 {
+		t.Errorf("want only the test message of the first run: %q", got.messages)
+	}
+}
