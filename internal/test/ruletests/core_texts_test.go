@@ -70,6 +70,14 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 				"if you have several. Or start its container. If it runs, see the page Targets of Prometheus.",
 		},
 		{
+			name:    "Prometheus stores nothing",
+			fault:   coreCase{Remote: true, Series: []string{`1 up = 1 stale`, `1 quorate_remote_up = 1 stale`, `1 pve_cluster_quorum = 1 stale`}},
+			alert:   "ClusterUnreachable",
+			summary: "Prometheus has no data of the cluster",
+			description: "Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored. " +
+				"First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.",
+		},
+		{
 			name:    "no URL of the API answers",
 			fault:   coreCase{Remote: true, Series: []string{`1 quorate_remote_up = 0`}},
 			alert:   "ClusterUnreachable",
