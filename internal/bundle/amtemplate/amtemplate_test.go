@@ -123,7 +123,7 @@ func TestAnAlertOfAnotherClusterHasThatName(t *testing.T) {
 		return other
 	}
 
-	a.post(t, firing("critical", "a", "A."), inLab("a").ended(), inLab("b"))
+	a.post(t, firing("critical", "a", "A."), inLab("b"), inLab("a").ended())
 	a.want(t, "CRITICAL pve: a (and 1 more)\n"+since+"A."+advice+"\n\nOther alerts:\n- lab_1: b\n\nNo longer reported:\n- lab_1: a", "telegram.text")
 	a.wantShort(t, []string{"- lab_1: b"}, "discord.embeds.description")
 }

@@ -18,15 +18,12 @@ const FirstStep = "First step: "
 // isOurs is the template condition for an alert of Quorate.
 const isOurs = `and .Labels.subject (match "` + FirstStep + `" .Annotations.description)`
 
-// defaultTitleSize is the room in bytes for Alertmanager's own title, which most services show above the text.
-const defaultTitleSize = 100
-
 // A Default replaces the default text of one service for Quorate's alerts. Alertmanager has its own definition of that template, so
 // messages are still sent if the file is missing.
 type Default struct {
 	service string // as in the key "telegram_configs"
 	setting string // the key of the text in the receiver
-	format  format
+	format  string // for quorate.layout
 	layout  layout
 }
 
@@ -56,9 +53,8 @@ func Defaults() []Default {
 		foot: "\nAlertmanagerUrl:\n" + `{{ template "__alertmanagerURL" . }}`,
 	}
 
-	plain := format{limit: phoneLimit - defaultTitleSize}
-	tags := format{limit: plain.limit, escape: entities, escapeURL: entities}
-	marked := format{limit: plain.limit, escape: markdown, paragraphs: true}
+	// The size "titled" leaves 100 bytes for Alertmanager's own title, which most services show above the text.
+	const plain, tags, marked = "titled", "titled tags", "titled markdown"
 
 	// If a receiver for Telegram or Pushover is set to HTML, Alertmanager escapes the plain text.
 	return []Default{
@@ -68,11 +64,11 @@ func Defaults() []Default {
 		{"msteams", "text", marked, card},
 		{"msteamsv2", "text", marked, card},
 		{"opsgenie", "description", tags, compact},
-		{"pushover", "message", format{limit: pushoverLimit}, annotated},
+		{"pushover", "message", "short", annotated},
 		{"rocketchat", "text", marked, layout{}},
 		{"slack", "text", tags, layout{}},
 		{"sns", "message", plain, annotated},
-		{"telegram", "message", format{limit: plain.limit, escape: noUsernames}, chat},
+		{"telegram", "message", "titled usernames", chat},
 		{"victorops", "state_message", plain, compact},
 		{"webex", "message", marked, annotated},
 		{"wechat", "message", plain, wechat},
@@ -103,15 +99,17 @@ func (d Default) IsUsedBy(receiver *yaml.Node) bool {
 
 // File returns the template file, which needs no other file of the bundle.
 func (d Default) File() []byte {
-	f := d.format
-	f.name = "quorate.default." + d.service
+	const eachAlert = "range .Alerts }}"
+	name := "quorate.default." + d.service
+	message := strings.ReplaceAll(text(name+".message", "message "+d.format), eachAlert, eachAlert+"{{ if not ("+isOurs+") }}{{ continue }}{{ end }}")
 
 	return []byte(strings.NewReplacer(
 		"@DEFAULT@", d.Name(),
-		"@NAME@", f.name,
+		"@NAME@", name,
 		"@IS_OURS@", isOurs,
 		"@THEIR_TEXT@", d.layout.text(),
-	).Replace(defaultTemplate) + "\n" + f.templates(isOurs))
+		"quorate.layout", name+".layout", // a copy of quorate.tmpl can be from another release
+	).Replace(defaultTemplate + "\n" + message + "\n" + layoutSource))
 }
 
 // text returns template code that prints the user's alerts. It reads the variables of default.tmpl.

@@ -51,7 +51,7 @@ func TestAMailNamesTheClusterOfEachAlert(t *testing.T) {
 	ended.Labels["cluster"] = "lab"
 	other.Labels["cluster"] = "lab"
 
-	am.post(t, ofTheCore("critical", "a"), ended, other)
+	am.post(t, ofTheCore("critical", "a"), other, ended) // an end is sent only once, so it comes last
 	am.wantMail(t, "CRITICAL pve: a; lab: b (1 other no longer reported)",
 		mailAbout("a")+"\n\nOther alerts:\n- lab: More about b.\n\nNo longer reported:\n- lab: a")
 }

@@ -101,7 +101,7 @@ func TestAChangedLabelIsNoEndInTheSubject(t *testing.T) {
 	before, after := ofTheCore("critical", "a"), ofTheCore("critical", "a")
 	after.Labels["node"] = "pve2"
 
-	am.post(t, before.ended(), after)
+	am.post(t, after, before.ended())
 	am.wantMail(t, "CRITICAL pve: a", mailAbout("a"))
 }
 
