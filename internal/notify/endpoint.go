@@ -51,3 +51,22 @@ func (a Address) Endpoints() (all []Endpoint, err error) {
 	}
 	return all, nil
 }
+
+// WithPlainSMTP adds usestarttls=no to an smtp:// address that has encryption=None and no login. For a Sender, that option only turns off
+// implicit TLS, and STARTTLS is used if the server offers it. Alertmanager either requires STARTTLS or never uses it.
+func (a Address) WithPlainSMTP() Address {
+	if a.Kind() != "smtp" {
+		return a
+	}
+	service, err := a.service()
+	s, isSMTP := service.(*smtp.Service)
+	if err != nil || !isSMTP {
+		return a
+	}
+
+	namesStartTLS := a.option("usestarttls")+a.option("starttls") != "" || s.Config.RequireStartTLS
+	if s.Config.Encryption == smtp.EncMethods.None && s.Config.Username == "" && !namesStartTLS {
+		a.URL += "&usestarttls=no"
+	}
+	return a
+}

@@ -120,7 +120,8 @@ func sendMail(ctx context.Context, c *library.Config, n Notification) error {
 		return mailError(err)
 	}
 
-	if err := client.Hello(cmp.Or(c.ClientHost, addressLiteral(conn.LocalAddr()))); err != nil {
+	ip, _, _ := net.SplitHostPort(conn.LocalAddr().String()) // the address of a TCP connection always has a port
+	if err := client.Hello(cmp.Or(c.ClientHost, AddressLiteral(ip))); err != nil {
 		return mailError(err)
 	}
 	if offered, _ := client.Extension("STARTTLS"); c.UseStartTLS && !implicitTLS && offered {

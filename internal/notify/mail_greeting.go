@@ -1,9 +1,6 @@
 package notify
 
-import (
-	"net"
-	"strings"
-)
+import "strings"
 
 // FullName returns a host name with its domain, or "" if the domain is unknown. hosts is the text of /etc/hosts, where the installer of
 // Proxmox VE writes that name. DNS is not asked, because its server can be a guest that is off.
@@ -23,9 +20,8 @@ func FullName(host, hosts string) string {
 	return ""
 }
 
-// addressLiteral returns the greeting of a mail client that has no full name (RFC 5321, section 4.1.3).
-func addressLiteral(local net.Addr) string {
-	ip, _, _ := net.SplitHostPort(local.String()) // the address of a TCP connection always has a port
+// AddressLiteral returns the greeting of a mail client that has no full name (RFC 5321, section 4.1.3).
+func AddressLiteral(ip string) string {
 	if strings.Contains(ip, ":") {
 		return "[IPv6:" + ip + "]"
 	}

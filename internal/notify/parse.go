@@ -24,6 +24,9 @@ func ParseNotify(text string) ([]Address, error) {
 			continue
 		}
 		a, err := parseLine(line)
+		if err == nil {
+			err = a.CheckTopic()
+		}
 		// Reject a user or password that would be misread, for example because of an unescaped character. This check is not in parseLine,
 		// because ParseInstalled must not apply it: an installed address can work with a password that is not UTF-8, and must keep working.
 		if cause := textfile.LoginCause(a.URL); cause != "" && textfile.Cause(a.withoutFreeText()) == "" {
@@ -161,6 +164,9 @@ func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address,
 	switch {
 	case isTopic, isMail:
 		all, err := ParseNotify(entry)
+		if isTopic { // a topic is a secret
+			entry = "the address of ntfy"
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", entry, errors.Unwrap(err)) // Unwrap drops the line number, as there is no file
 		}

@@ -300,24 +300,12 @@ func ntfyRequest(c *ntfy.Config, n Notification, fixedPriority bool) request {
 		priority = pick(n.HighPriority, "urgent", "low")
 	}
 
-	optionalHeaders := map[string]string{
-		"Title":    n.Title,
-		"Tags":     strings.Join(c.Tags, ","),
-		"Delay":    c.Delay,
-		"Actions":  strings.Join(c.Actions, ";"),
-		"Click":    c.Click,
-		"Attach":   c.Attach,
-		"Icon":     c.Icon,
-		"Filename": c.Filename,
-		"Email":    c.Email,
-		"Cache":    pick(c.Cache, "", "no"),
-		"Firebase": pick(c.Firebase, "", "no"),
-	}
 	h := http.Header{"Priority": {priority}}
-	for name, value := range optionalHeaders {
-		if value != "" {
-			h.Set(name, mime.BEncoding.Encode("utf-8", value))
-		}
+	if n.Title != "" {
+		h.Set("Title", mime.BEncoding.Encode("utf-8", n.Title))
+	}
+	for name, value := range NtfyOptions(c) {
+		h.Set(name, mime.BEncoding.Encode("utf-8", value))
 	}
 	if c.Username != "" || c.Password != "" {
 		req := http.Request{Header: h} // only to let SetBasicAuth write into h

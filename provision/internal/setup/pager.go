@@ -146,6 +146,11 @@ func pagerNotes(o *op.Op, c install.Config) []engine.Change {
 				Path: fmt.Sprint("notify/", i+1), Action: engine.Noop,
 				Text: "an address gets no messages: " + a.Problem(), Note: "set all addresses again with `quorate pager install --notify`",
 			})
+		} else if err := a.CheckTopic(); err != nil {
+			notes = append(notes, engine.Change{
+				Path: fmt.Sprint("notify/", i+1), Action: engine.Noop,
+				Text: "an address of ntfy is not valid: " + err.Error(), Note: "set all addresses again with `quorate pager install --notify`",
+			})
 		}
 	}
 
