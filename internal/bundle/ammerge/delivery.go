@@ -1,9 +1,11 @@
 package ammerge
 
 import (
+	"errors"
 	"io/fs"
 	"regexp"
 
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/examples"
@@ -28,12 +30,24 @@ const (
 // of examples/alertmanager.yml. The user's routes send the alerts of a severity that has no address.
 type Delivery struct {
 	Addresses     []notify.Address
-	Hostname      string // of the machine with Alertmanager
+	Hostname      string // of the machine with Alertmanager, with its domain if that is known
+	IP            string // an address of that machine in its network, or ""
 	HasMailServer bool   // that machine accepts mail at localhost:25
 }
 
-// CheckAddresses returns an error for an address that Alertmanager cannot send to on any machine.
+// CheckAddresses returns an error for an address that Alertmanager cannot send to on any machine. It is for new addresses. A stored one
+// with auth=OAuth2 works if its secret is also a password, so Merge takes it.
 func CheckAddresses(all []notify.Address) error {
+	for _, a := range all {
+		if a.Kind() != "smtp" {
+			continue
+		}
+		endpoints, _ := a.Endpoints() // entries reports the error
+		if len(endpoints) > 0 && endpoints[0].SMTP != nil && endpoints[0].SMTP.Auth == smtp.AuthTypes.OAuth2 {
+			return errors.New("smtp: Alertmanager has no OAuth2 for mail: remove auth=OAuth2, and give the address a password for apps")
+		}
+	}
+
 	d := &Delivery{Addresses: all, HasMailServer: true}
 	_, err := d.entries(config{}, nil)
 	return err

@@ -112,6 +112,7 @@ func (b receiverBuilder) addMailbox(to string) error {
 		from = ""
 	}
 	setText(entry, "from", cmp.Or(from, "root@"+b.Hostname))
+	setText(entry, "hello", b.greeting(yamledit.Text(b.global, "smtp_hello")))
 	if server != "" && server != localMailServer {
 		setText(entry, "smarthost", server)
 		return nil
@@ -146,11 +147,7 @@ func (b receiverBuilder) addSMTP(c *smtp.Config) error {
 	setText(entry, "to", c.ToAddresses[0])
 	setText(entry, "from", (&mail.Address{Name: c.FromName, Address: c.FromAddress}).String())
 	setText(entry, "smarthost", server)
-	hello := c.ClientHost
-	if hello == "localhost" || hello == "auto" { // strict servers refuse localhost
-		hello = b.Hostname
-	}
-	setText(entry, "hello", hello)
+	setText(entry, "hello", b.greeting(c.ClientHost))
 
 	// Alertmanager requires STARTTLS, or never uses it.
 	setBool(entry, "require_tls", !hasImplicitTLS && (c.RequireStartTLS || c.UseStartTLS && !isLocal))
@@ -164,6 +161,21 @@ func (b receiverBuilder) addSMTP(c *smtp.Config) error {
 	return nil
 }
 
+// greeting returns the name with which Alertmanager greets a mail server, unless the user has chosen one. Strict servers refuse a name
+// without a domain.
+func (d *Delivery) greeting(chosen string) string {
+	switch {
+	case chosen != "" && chosen != "localhost" && chosen != "auto":
+		return chosen
+	case d.IP != "" && !strings.Contains(d.Hostname, "."):
+		return notify.AddressLiteral(d.IP)
+	}
+	return d.Hostname
+}
+
+// urgentUnlessEnded is a template for ntfy. Alertmanager makes a message for Discord green, 0x2ECC71, if all its alerts have ended.
+const urgentUnlessEnded = "{{range .embeds}}{{if eq .color 3066993.0}}low{{else}}urgent{{end}}{{end}}"
+
 // addNtfy uses Alertmanager's message for Discord. ntfy 2.10 or newer takes the title and the text from it, by the templates in the URL.
 func (b receiverBuilder) addNtfy(c *ntfy.Config, hasPriority bool) {
 	query := url.Values{
@@ -174,15 +186,15 @@ func (b receiverBuilder) addNtfy(c *ntfy.Config, hasPriority bool) {
 	switch {
 	case hasPriority:
 		query.Set("priority", strings.ToLower(c.Priority.String()))
+	case b.isCritical && strings.EqualFold(c.Host, "ntfy.sh"): // a server before 2.17 refuses a template as the priority
+		query.Set("priority", urgentUnlessEnded)
 	case b.isCritical:
 		query.Set("priority", "urgent")
 	default:
 		query.Set("priority", "low")
 	}
-	for name, value := range map[string]string{"tags": strings.Join(c.Tags, ","), "click": c.Click, "icon": c.Icon, "email": c.Email} {
-		if value != "" {
-			query.Set(name, value)
-		}
+	for name, value := range notify.NtfyOptions(c) {
+		query.Set(name, value)
 	}
 
 	entry := b.addEntry("discord_configs")
@@ -230,10 +242,11 @@ func (b receiverBuilder) addTelegram(c *telegram.Config) error {
 }
 
 func (b receiverBuilder) addDiscord(c *discord.Config) {
-	address := "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token)
+	query := url.Values{"wait": {"true"}} // without wait, Discord also confirms a message that it then drops
 	if c.ThreadID != "" {
-		address += "?thread_id=" + url.QueryEscape(c.ThreadID)
+		query.Set("thread_id", c.ThreadID)
 	}
+	address := "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token) + "?" + query.Encode()
 	setText(b.addEntry("discord_configs"), "webhook_url", address)
 }
 

@@ -38,7 +38,8 @@ func (s *Stack) chooseAddresses() error {
 		return err
 	}
 
-	all := s.addresses()
+	stored := s.addresses()
+	all := slices.Clone(stored)
 	if slices.ContainsFunc(given, isForMessages) {
 		all = slices.DeleteFunc(all, isForMessages)
 	}
@@ -48,6 +49,9 @@ func (s *Stack) chooseAddresses() error {
 
 	var messages, heartbeats []string
 	for _, a := range append(all, given...) {
+		if !slices.ContainsFunc(stored, a.Same) { // a stored address may work only with STARTTLS
+			a = a.WithPlainSMTP()
+		}
 		s.redact(a)
 		line := strings.TrimSpace(a.For + " " + a.URL)
 		switch {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -80,6 +82,11 @@ func (s *Stack) alertmanagerAdvice(merged *ammerge.Result) (notes []engine.Chang
 		notes = append(notes, machine.Note(svc.config, "--notify replaces the addresses of all clusters, so an earlier one for "+
 			strings.Join(kindsOf(lost), ", ")+" is removed: to keep it, give it again"))
 	}
+	for _, a := range s.addresses() {
+		if err := a.CheckTopic(); err != nil {
+			notes = append(notes, machine.Note(svc.config, "replace your address of ntfy with --notify: "+err.Error()))
+		}
+	}
 	if svc.owner == ours {
 		for _, warning := range merged.Warnings {
 			notes = append(notes, machine.Note(svc.config, warning))
@@ -124,10 +131,12 @@ func (s *Stack) mergeAlertmanager(old []byte) (*ammerge.Result, error) {
 // choice returns the choice of a merge for the wanted setup.
 func (s *Stack) choice() (ammerge.Choice, error) {
 	hostname, hostErr := s.hostname()
+	hosts, _ := s.m.Read("/etc/hosts") // without it, the name has no domain
 	hasMailServer, mailErr := s.isListening(mailPort)
 	choice := ammerge.Choice{Core: true, Delivery: &ammerge.Delivery{
 		Addresses: s.addresses(),
-		Hostname:  hostname,
+		Hostname:  cmp.Or(notify.FullName(hostname, string(hosts)), hostname),
+		IP:        s.networkAddress(),
 		// A mail server that is stopped for a moment must not prevent a later run.
 		HasMailServer: hasMailServer || s.alertmanager.owner == elsewhere || slices.Equal(s.want.Addresses, s.stored.Addresses),
 	}}
@@ -138,6 +147,16 @@ func (s *Stack) choice() (ammerge.Choice, error) {
 	settings, err := s.bundleSettings()
 	choice.Core = settings.Rules == bundle.CoreRules
 	return choice, errors.Join(hostErr, mailErr, err)
+}
+
+// networkAddress returns an IP address by which other machines reach this one, or "".
+func (s *Stack) networkAddress() string {
+	for _, host := range s.hosts {
+		if net.ParseIP(host).IsGlobalUnicast() {
+			return host
+		}
+	}
+	return ""
 }
 
 // restoreAlertmanager returns the file without our blocks, or with those of the user's bundle that they have replaced.

@@ -230,7 +230,7 @@ func TestEachServiceOfTheAddressesGetsAValidReceiver(t *testing.T) {
 	critical, warning, _ := strings.Cut(d.read(alertmanagerYML), "- name: quorate-warning")
 	for _, receiver := range []string{critical, warning} {
 		wantText(t, receiver, "to: 'me@example.com'", "from: 'root@monitor'", "chat_id: -100123\n", "chat_id: 42\n", "bot_token: '123456789:SECRET1'",
-			"'https://discord.com/api/webhooks/1234567/SECRET2'", "'https://hooks.slack.com/services/T00000000/B00000000/SECRET3XXXXXXXXXXXXXXXXX'",
+			"'https://discord.com/api/webhooks/1234567/SECRET2?wait=true'", "'https://hooks.slack.com/services/T00000000/B00000000/SECRET3XXXXXXXXXXXXXXXXX'",
 			"to: 'b+tag@example.com'", "auth_password: 'SECRET4#'''", "smarthost: 'mail.example.com:587'", "require_tls: true")
 	}
 	wantText(t, critical, "https://ntfy.example/SECRET6?", "priority=high", "credentials: 'tk_SECRET5'", "disable_notifications: false")
