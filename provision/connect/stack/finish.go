@@ -178,6 +178,8 @@ func (s *Stack) describe(report check.Report) (text string, isProven bool) {
 			text += "Test message: sent by " + strings.Join(kinds, ", ") + ". Check that it has arrived.\n"
 		case item.State == check.OK && item.Name == "test alert":
 			text += "Test message: " + plaintext.Line(item.Found) + ".\n"
+		case item.Name == promcheck.RefusalsItem:
+			text += plaintext.Line(item.Found+". So "+item.Repair) + ".\n"
 		case item.State == check.Warning:
 			problems = append(problems, item)
 		case item.State == check.Failed, item.State == check.Unknown:
@@ -192,6 +194,9 @@ func (s *Stack) describe(report check.Report) (text string, isProven bool) {
 	}
 	if !isProven && s.alertmanager.unit != "" {
 		text += "`journalctl -e -u " + s.alertmanager.unit + "` shows the log of Alertmanager.\n"
+		if slices.Contains(kindsOf(s.addresses()), "telegram") {
+			text += "Do not publish that log: it can have the token for Telegram.\n"
+		}
 	}
 	return text, isProven
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amroute"
-	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/prom"
@@ -34,17 +33,17 @@ func (c routing) checkNotifications(ctx context.Context, p prom.Client, samples 
 	var counts []string
 	for _, kind := range sortedKeys(attempts) {
 		switch {
-		case attempts[kind] == 0, !c.sendsBy(kind, samples):
+		case attempts[kind] == 0, c.entriesFor(kind, samples) == nil:
 		case failures[kind] >= attempts[kind]:
 			items = append(items, failed(name, "each attempt to send by "+c.counted(kind)+" has failed since Alertmanager started",
-				"correct the address, password or template that the log of Alertmanager names; then reload it, and send a test alert"))
+				"correct the address, password or template that "+c.alertmanagerLog()+" names; then reload it, and send a test alert"))
 		case failures[kind] > attempts[kind]/2 && slices.Contains(tested, kind):
 			// The failures are older than a repair, or they are those of another receiver.
 			found := fmt.Sprintf("the test alert was sent by %s; %.0f other attempts have failed since Alertmanager started", kind, failures[kind])
 			items = append(items, warning(name, found, "none, unless the log of Alertmanager has new errors; a restart resets these counters"))
 		case failures[kind] > attempts[kind]/2:
 			items = append(items, unknown(name, "most attempts to send by "+c.counted(kind)+" have failed since Alertmanager started",
-				"correct what the log of Alertmanager names; then reload it, and add --test-alert; a restart resets these counters"))
+				"correct what "+c.alertmanagerLog()+" names; then reload it, and add --test-alert; a restart resets these counters"))
 		case c.sendsHeartbeatBy(kind) && !slices.Contains(tested, kind):
 			items = append(items, untested(name, "the counters of "+kind+" include the heartbeat, so delivery is unknown", "add --test-alert"))
 		default:
@@ -55,7 +54,8 @@ func (c routing) checkNotifications(ctx context.Context, p prom.Client, samples 
 	if counts == nil && items == nil {
 		return []check.Item{untested(name, "none since Alertmanager started, so delivery is unknown", "add --test-alert; for a pager, run `quorate pager test`")}
 	}
-	return orGood(items, name, "attempts since Alertmanager started: "+strings.Join(counts, "; "))
+	items = orGood(items, name, "attempts since Alertmanager started: "+strings.Join(counts, "; "))
+	return append(items, c.checkRefusals(metrics, samples)...)
 }
 
 // sendsHeartbeatBy reports whether the counters of an integration include the heartbeat, which is sent once a minute. Our receivers for it
@@ -90,16 +90,4 @@ func byIntegration(metrics collector.MetricSet, name string) map[string]float64 
 		}
 	}
 	return sums
-}
-
-// sendsBy reports whether one of the alerts goes to an integration, such as "email".
-func (c routing) sendsBy(kind string, alerts []amroute.Labels) bool {
-	for _, r := range yamledit.Items(c.root, "receivers") {
-		for _, alert := range alerts {
-			if yamledit.Get(r, kind+"_configs") != nil && slices.Contains(c.route.Receivers(alert), yamledit.Text(r, "name")) {
-				return true
-			}
-		}
-	}
-	return false
 }

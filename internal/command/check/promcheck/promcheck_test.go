@@ -336,7 +336,8 @@ func TestCopiesOfReceiversAreAMistake(t *testing.T) {
 func TestOneSentMessageDoesNotHideManyFailures(t *testing.T) {
 	s := &site{T: t}
 	address := s.serve(false, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `# TYPE alertmanager_notification_requests_total counter
+		fmt.Fprint(w, `alertmanager_build_info{version="0.28.1"} 1
+# TYPE alertmanager_notification_requests_total counter
 alertmanager_notification_requests_total{integration="email"} 501
 # TYPE alertmanager_notification_requests_failed_total counter
 alertmanager_notification_requests_failed_total{integration="email"} 500

@@ -112,9 +112,9 @@ func (c routing) sendTestAlert(ctx context.Context, p prom.Client, labels amrout
 	case suppressor != "":
 		return unknown(testItem, "not sent to "+receivers+", because it is suppressed by "+suppressor, "run this check again when that has ended")
 	case len(failing) > 0:
-		return failed(testItem, "an attempt to send by "+c.counted(failing...)+" has failed, for "+receivers, "correct the address, password or template that the log of Alertmanager names")
+		return failed(testItem, "an attempt to send by "+c.counted(failing...)+" has failed, for "+receivers, "correct the address, password or template that "+c.alertmanagerLog()+" names")
 	case errors.Is(err, wait.ErrTimeout):
-		return unknown(testItem, "Alertmanager has not sent it to "+receivers, "check the time intervals of that route, and the log of Alertmanager")
+		return unknown(testItem, "Alertmanager has not sent it to "+receivers, "check the time intervals of that route, and "+c.alertmanagerLog())
 	case err != nil:
 		return unknown(testItem, "the result cannot be read: "+err.Error(), runAgain)
 	}
