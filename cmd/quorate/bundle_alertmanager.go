@@ -92,7 +92,7 @@ func replaceConfig(stdout io.Writer, service, file string, text []byte) error {
 	backup, err := yamledit.WriteFile(file, text)
 	switch {
 	case err != nil:
-		return err
+		return fmt.Errorf("%w (without --write, the command prints the result)", err)
 	case backup == "":
 		printText(stdout, "%s: unchanged\n", file)
 	default:

@@ -20,6 +20,8 @@ type Choice struct {
 	Core bool `json:"-"`
 	// Delivery is nil, unless the merge is for `quorate connect`.
 	Delivery *Delivery `json:"-"`
+	// Sender has what is known about the user's Prometheus. The merge fills in Quorate's rules.
+	Sender Sender `json:"-"`
 }
 
 const choiceNotePrefix = "quorate flags: "

@@ -2,8 +2,6 @@ package ammerge
 
 import (
 	"errors"
-	"fmt"
-	"slices"
 
 	"go.yaml.in/yaml/v3"
 
@@ -43,41 +41,4 @@ func limitSide(rule *yaml.Node, side string, all []alert) error {
 	matchers = append(matchers, oneOf("alertname", selected))
 	yamledit.Set(rule, side+"matchers", flowList(matchers...))
 	return nil
-}
-
-// inhibitionWarnings returns a warning for each side of the user's inhibition rules that can match Quorate's alerts. It identifies a rule
-// by its position in the list, because the merge changes the line numbers.
-func inhibitionWarnings(theirs *yaml.Node, all []alert) (warnings []string, err error) {
-	for i, rule := range yamledit.Items(theirs, "inhibit_rules") {
-		source, sourceErr := amroute.ReadMatchers(rule, "source_")
-		target, targetErr := amroute.ReadMatchers(rule, "target_")
-		if err := errors.Join(sourceErr, targetErr); err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(yamledit.Items(rule, "equal"), func(n *yaml.Node) bool { return n.Value == "alertname" }) {
-			continue // such a rule only lets an alert suppress another severity of itself, which is harmless
-		}
-
-		if found := describeMatches(target, withoutInfo(all)); found != "" {
-			warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d can suppress alerts of Quorate %s: "+
-				`to prevent that, add 'subject = ""' to its target_matchers`, i+1, found))
-		}
-		if found := describeMatches(source, all); found != "" {
-			warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d lets alerts of Quorate suppress yours %s: "+
-				`to prevent that, add 'subject = ""' to its source_matchers`, i+1, found))
-		}
-	}
-	return warnings, nil
-}
-
-// describeMatches names the alerts that one side of a rule can match, or returns "".
-func describeMatches(side amroute.Matchers, all []alert) string {
-	matched := filter(all, side.MayMatch)
-	switch {
-	case len(matched) == 0:
-		return ""
-	case slices.ContainsFunc(matched, side.Match):
-		return "(" + shortNameList(matched) + ")"
-	}
-	return "(" + shortNameList(matched) + "), if their other labels match"
 }

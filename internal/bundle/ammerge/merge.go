@@ -27,6 +27,7 @@ type Result struct {
 	Text     []byte
 	Notes    []string
 	Warnings []string
+	Losses   []Loss // each is among the Warnings too
 
 	Templates []string // the files that Text lists, as keys of amtemplate.Files
 	IsSilent  bool     // no route sends Quorate's critical alerts to a real address
@@ -80,9 +81,11 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	}
 	loaded := all
 	shipped := example.root
+	ruleSet := alerts.Rules()
 	if choice.Core {
 		shipped = core
-		if loaded, err = alertsIn(alerts.Core()); err != nil {
+		ruleSet = alerts.Core()
+		if loaded, err = alertsIn(ruleSet); err != nil {
 			return nil, err
 		}
 	}
@@ -98,7 +101,7 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 			return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, name)
 		}
 	}
-	if err := errors.Join(theirs.checkRoutedReceivers(ours.names...), theirs.checkChosen(slices.Concat(choice.Critical, choice.Warning))); err != nil {
+	if err := errors.Join(theirs.checkRoutedReceivers(ours.names...), theirs.checkChosen(choice)); err != nil {
 		return nil, err
 	}
 
@@ -115,11 +118,21 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 		return nil, err
 	}
 
+	if choice.Sender.Ours, err = rulesIn(ruleSet); err != nil {
+		return nil, err
+	}
+	if r.Losses, err = choice.Sender.Losses(theirs.root); err != nil {
+		return nil, err
+	}
+	for _, loss := range r.Losses {
+		r.Warnings = append(r.Warnings, loss.String())
+	}
+
 	if pasted > 0 {
 		r.Notes = append(r.Notes, "Commented out and replaced: "+human.Count(pasted, "inhibition rule")+" from the example of Quorate.")
 	}
 	if choice.Delivery != nil {
-		return r, r.describe(theirs, example, loaded, choice)
+		return r, r.describe(example, loaded, choice)
 	}
 
 	if ours.templates != nil {
@@ -133,7 +146,7 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	if choice.Core {
 		r.Notes = append(r.Notes, "The bundle has the core alerts, so the file gets only their inhibition rules.")
 	}
-	return r, r.describe(theirs, example, loaded, choice)
+	return r, r.describe(example, loaded, choice)
 }
 
 // entries are what Quorate adds to the lists of the user's file, apart from the inhibition rules.
@@ -197,8 +210,8 @@ func ourBlocks(shipped *yaml.Node, all []alert, choice Choice, ours entries) (bl
 	return blocks, nil
 }
 
-// describe adds notes and warnings about what the user's routes and inhibition rules do with Quorate's alerts.
-func (r *Result) describe(theirs, example config, all []alert, choice Choice) error {
+// describe adds notes and warnings about what the user's routes do with Quorate's alerts.
+func (r *Result) describe(example config, all []alert, choice Choice) error {
 	root, err := yamledit.Parse(r.Text)
 	if err != nil {
 		return err
@@ -212,9 +225,8 @@ func (r *Result) describe(theirs, example config, all []alert, choice Choice) er
 	r.describeRoutes(merged, all, "critical", choice)
 	r.describeRoutes(merged, all, "warning", choice)
 	r.IsSilent = !slices.ContainsFunc(merged.possibleRoutes(withSeverity(all, "critical")), merged.isReal)
-	inhibitions, err := inhibitionWarnings(theirs.root, all)
-	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, example, all), inhibitions)
-	return err
+	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, example, all))
+	return nil
 }
 
 // Remove returns text without what Merge has added. original is the file before the first merge, or nil.

@@ -60,13 +60,17 @@ func (c config) isReal(r *amroute.Route) bool {
 }
 
 // checkChosen refuses receivers that the file does not have.
-func (c config) checkChosen(names []string) error {
+func (c config) checkChosen(choice Choice) error {
 	var known []string
 	for _, r := range yamledit.Items(c.root, "receivers") {
 		known = append(known, yamledit.Text(r, "name"))
 	}
-	for _, name := range names {
-		if !slices.Contains(known, name) {
+	for _, name := range slices.Concat(choice.Critical, choice.Warning) {
+		switch {
+		case slices.Contains(known, name):
+		case choice.Delivery != nil: // `quorate connect` has no flags for that choice
+			return fmt.Errorf("the file has no receiver %q: correct that name in the line with %q, or remove that line", name, "# "+strings.TrimSpace(choiceNotePrefix))
+		default:
 			return fmt.Errorf("the file has no receiver %q: choose from [%s] with --critical-receiver and --warning-receiver", name, quoted(known))
 		}
 	}

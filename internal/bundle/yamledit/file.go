@@ -44,7 +44,7 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 		return "", err
 	}
 	if !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%s is not a regular file: leave out --write", path)
+		return "", fmt.Errorf("%s is not a regular file", path)
 	}
 	old, err := os.ReadFile(path)
 	if err != nil || bytes.Equal(old, text) {
@@ -52,7 +52,7 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 	}
 
 	if backup, err = WriteBackup(path); err != nil {
-		return "", fmt.Errorf("%s is unchanged: %w (without --write, the command prints the result)", path, err)
+		return "", fmt.Errorf("%s is unchanged: %w", path, err)
 	}
 	return backup, overwrite(path, text, old, backup)
 }
@@ -90,7 +90,7 @@ func RemoveBackups(path string, isObsolete func(text []byte) bool) error {
 func overwrite(path string, text, old []byte, backup string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
-		return errors.Join(fmt.Errorf("%s is unchanged: %w (without --write, the command prints the result)", path, err), os.Remove(backup))
+		return errors.Join(fmt.Errorf("%s is unchanged: %w", path, err), os.Remove(backup))
 	}
 	fill := func(content []byte) error {
 		if _, err := f.WriteAt(content, 0); err != nil {

@@ -41,7 +41,7 @@ func parseAsWritten(text []byte) (*yaml.Node, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte(byteOrderMark))))
 	err := decoder.Decode(&document)
 	if errors.Is(err, io.EOF) {
-		return nil, errors.New("the file is empty: if you redirected the output to it, the shell has emptied it; restore it and use --write")
+		return nil, errors.New("the file is empty: restore it; if you redirected the output of `quorate bundle` to it, the shell has emptied it: use --write instead")
 	}
 	if err == nil {
 		err = document.Decode(new(map[string]any)) // finds repeated keys, and aliases that contain themselves
