@@ -83,6 +83,7 @@ func (f PrometheusFile) MergeCore(exporters []TokenExporter, ruleFiles []string)
 		{Path: []string{"scrape_configs"}, Items: items, By: yamledit.ByConnect},
 		{Path: []string{"alerting", "alert_relabel_configs"}, Items: strings.Join(links, ""), By: yamledit.ByConnect},
 	})
+	f.HasOnlyTokens = true
 	m.Notes = f.userRuleNotes(metricname.Names{NodeJob: targets[0].Static[0].Labels["job"]}, targets, others)
 	m.Text, err = yamledit.Merge(text, blocks...)
 	return m, err

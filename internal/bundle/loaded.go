@@ -18,7 +18,8 @@ type Loaded struct {
 	CoreFile    string // a copy of core.yaml, or ""
 	FullSetFile string // a file of the full set that belongs to no bundle, or ""
 	OwnRules    []userrules.Rule
-	patterns    []string // of rule_files
+	External    map[string]string // external_labels
+	patterns    []string          // of rule_files
 
 	// Beside has the scraped exporters that share metric names with an exporter that has only a token.
 	Beside []metricname.Exporter
@@ -40,6 +41,12 @@ func (f PrometheusFile) Loaded() (l Loaded, err error) {
 	for _, e := range others.Exporters {
 		if e == metricname.PVEExporter || e == metricname.CephModule {
 			l.Beside = append(l.Beside, e)
+		}
+	}
+
+	if labels := yamledit.Get(theirs, "global", "external_labels"); labels != nil {
+		if err := labels.Decode(&l.External); err != nil {
+			return l, yamledit.Redact(err)
 		}
 	}
 

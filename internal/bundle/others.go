@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/text/metricname"
+	"github.com/quorate/quorate/internal/text/shellquote"
 )
 
 // Others describes what a Prometheus scrapes apart from Quorate's exporters.
@@ -88,19 +89,28 @@ func (o *Others) assume(job otherJob) {
 }
 
 // assumptionNotes returns the lines that say on which assumptions the names were chosen.
-func (o Others) assumptionNotes() (notes []string) {
+func (f PrometheusFile) assumptionNotes(o Others) (notes []string) {
 	if len(o.assumptions) == 0 {
 		return nil
 	}
 	for _, assumption := range o.assumptions {
 		notes = append(notes, "Assumed: "+assumption+".")
 	}
+	if f.IsForConnect {
+		return append(notes, "If that is wrong, run "+f.writeCommand("--beside=LIST")+", and then this command again. "+
+			"LIST has those of "+metricname.JoinExporters(metricname.Exporters())+" that you scrape.")
+	}
 	return append(notes, "If that is wrong, run this command again with --choose-names --prometheus URL, while these targets answer.")
 }
 
 // mismatchNotes returns a line if the names rename too few metrics for these exporters, or too many.
-func (o Others) mismatchNotes(names metricname.Names) []string {
-	const repair = "run this command again with --choose-names."
+func (f PrometheusFile) mismatchNotes(o Others, s Settings) []string {
+	repair := "run this command again with --choose-names."
+	if f.IsForConnect {
+		repair = "run " + f.writeCommand(s.withoutSeparateJobs().avoiding(o).NameFlags()) + ", and then this command again."
+	}
+
+	names := s.Names()
 	if names.Prefix != "" && len(names.Beside) == 0 {
 		return []string{"This bundle puts " + names.Prefix + " before all of pve_*, ceph_*, node_* and smartctl_*. " +
 			"To rename only the metrics that your other exporters have too, " + repair}
@@ -117,4 +127,8 @@ func (o Others) mismatchNotes(names metricname.Names) []string {
 	}
 	return []string{"You seem to scrape " + strings.Join(colliding, " and ") + ". Quorate has metrics with the same names, " +
 		"so the results of your queries can change. To rename these metrics of Quorate, " + repair}
+}
+
+func (f PrometheusFile) writeCommand(flags string) string {
+	return "`quorate bundle write " + shellquote.Word(f.BundleDir) + " " + flags + "`"
 }

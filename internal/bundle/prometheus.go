@@ -28,6 +28,9 @@ type PrometheusFile struct {
 	// Alertmanager is the HOST:PORT to which a file without an Alertmanager must send its alerts. "" adds none.
 	Alertmanager string
 
+	IsForConnect  bool // the advice must not name the flags of `quorate bundle prometheus`
+	HasOnlyTokens bool // no cluster of the bundle has the package
+
 	mountedAt string // Settings.MountedAt
 }
 
@@ -125,16 +128,16 @@ func (f PrometheusFile) chooseNames(s Settings, others Others, replacesJobs bool
 	earlier, hasEarlier := f.earlierJob()
 	switch {
 	case f.ChooseAgain:
-		return s.withoutSeparateJobs().avoiding(others), others.assumptionNotes()
+		return s.withoutSeparateJobs().avoiding(others), f.assumptionNotes(others)
 	case !s.ChooseNames:
 	case hasEarlier:
 		s = s.withNamesOf(earlier)
 	case !replacesJobs:
-		return s.avoiding(others), others.assumptionNotes()
+		return s.avoiding(others), f.assumptionNotes(others)
 	}
 
 	s.ChooseNames = false
-	return s, others.mismatchNotes(s.Names())
+	return s, f.mismatchNotes(others, s)
 }
 
 // earlierJob returns a job for the nodes that an earlier merge has written into the file.

@@ -11,7 +11,7 @@ import (
 
 // userRuleNotes returns a line, with the repair, for each rule of the user that does not work as intended beside our jobs.
 func (f PrometheusFile) userRuleNotes(names metricname.Names, jobs []Job, others Others) (notes []string) {
-	setup := userrules.Setup{Names: names, OthersHave: others.have}
+	setup := userrules.Setup{Names: names, OthersHave: others.have, HasOnlyTokens: f.HasOnlyTokens}
 	for _, job := range jobs {
 		for _, target := range job.Static[0].Targets {
 			labels := maps.Clone(job.Static[0].Labels)

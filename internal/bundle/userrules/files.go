@@ -17,6 +17,7 @@ import (
 // A Rule is an alert or a recording rule of the user.
 type Rule struct {
 	File, Name, Expr string
+	Definition       *alerts.Rule // set by ReadFiles
 }
 
 // IsFromQuorate reports whether a rule is from any version of Quorate. The name of an alert does not show that, because the user can
@@ -85,7 +86,7 @@ func readFile(file string) (rules []Rule, err error) {
 		for _, r := range g.Rules {
 			name := cmp.Or(r.Alert, r.Record)
 			if !IsFromQuorate(g.Name, name, r.Labels, r.Annotations) {
-				rules = append(rules, Rule{File: file, Name: name, Expr: r.Expr})
+				rules = append(rules, Rule{File: file, Name: name, Expr: r.Expr, Definition: &r})
 			}
 		}
 	}

@@ -5,6 +5,7 @@ package userrules
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -18,6 +19,8 @@ type Setup struct {
 	// OthersHave reports whether another exporter has series for a selector. Its metric is "up" or one that Quorate exports. It is nil
 	// if there is no other exporter.
 	OthersHave func(Selector) bool
+	// HasOnlyTokens is set if no target is an exporter on a node.
+	HasOnlyTokens bool
 }
 
 // A Kind says what is wrong with a rule.
@@ -60,7 +63,7 @@ func (f Finding) String() string { return f.Problem() + ": " + f.Repair() }
 func (s Setup) Check(rules []Rule) (findings []Finding) {
 	metrics := map[string]bool{"up": true}
 	for _, name := range install.ExportedNames() {
-		metrics[name] = true
+		metrics[name] = !s.HasOnlyTokens || !needsPackage(name)
 	}
 
 	for _, r := range rules {
@@ -73,6 +76,12 @@ func (s Setup) Check(rules []Rule) (findings []Finding) {
 		}
 	}
 	return findings
+}
+
+// needsPackage reports whether the name of a metric states a source that only an exporter on a node can read.
+func needsPackage(metric string) bool {
+	source, _, _ := strings.Cut(metric, "_")
+	return slices.Contains([]string{"corosync", "node", "qemu", "smartctl"}, source)
 }
 
 // checkSelector returns the selector that the rule should have. That is the same one if nothing is wrong.

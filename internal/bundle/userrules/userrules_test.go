@@ -5,12 +5,14 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/prometheus/promql/parser"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -54,6 +56,19 @@ func TestRulesGetARepairThatEndsTheFinding(t *testing.T) {
 	}
 }
 
+func TestNoRuleIsPointedAtAMetricThatATokenLacks(t *testing.T) {
+	s := Setup{Names: metricname.Names{NodeJob: "q", Prefix: "my_"}}
+	rules := []Rule{{Expr: "pve_up == 0"}, {Expr: "node_hwmon_temp_celsius > 80"}, {Expr: `smartctl_devices or corosync_quorate{job="proxmox"}`}}
+	if found := s.Check(rules); len(found) != 4 {
+		t.Errorf("with the package: %v", found)
+	}
+
+	s.HasOnlyTokens = true
+	if found := s.Check(rules); len(found) != 1 || found[0].New != "my_pve_up" {
+		t.Errorf("with a token: %v", found)
+	}
+}
+
 func TestReadFilesSkipsOurRulesAndNamesUnreadFiles(t *testing.T) {
 	const down = "groups: [{name: a, rules: [{alert: NodeDown, expr: up == 0}, {record: 'quorate:a', expr: up}]}]"
 	dir := t.TempDir()
@@ -67,7 +82,8 @@ func TestReadFilesSkipsOurRulesAndNamesUnreadFiles(t *testing.T) {
 	}
 
 	rules, unread := ReadFiles([]byte("rule_files: ['*.yml', own.yml, gone.yml, '*/rules/*']"), dir, filepath.Join(dir, "quorate"))
-	if want := []Rule{{File: filepath.Join(dir, "own.yml"), Name: "NodeDown", Expr: "up == 0"}}; !slices.Equal(rules, want) {
+	own := Rule{File: filepath.Join(dir, "own.yml"), Name: "NodeDown", Expr: "up == 0", Definition: &alerts.Rule{Alert: "NodeDown", Expr: "up == 0"}}
+	if !reflect.DeepEqual(rules, []Rule{own}) {
 		t.Errorf("rules: %v", rules)
 	}
 	if len(unread) != 2 || !strings.Contains(unread[0].Error(), "gone.yml") || !strings.Contains(unread[1].Error(), "bad.yml") {

@@ -58,8 +58,9 @@ func (r rule) metricsAmong(stored []family) (metrics []string) {
 
 // checkUserRules warns about each rule of the user that also reads Quorate's targets, or that misses its series.
 func (s snapshot) checkUserRules(stored families) (items []check.Item) {
-	setup := userrules.Setup{Names: s.names, OthersHave: stored.serve}
+	setup := userrules.Setup{Names: s.names, OthersHave: stored.serve, HasOnlyTokens: len(s.targets) > 0}
 	for _, t := range s.targets {
+		setup.HasOnlyTokens = setup.HasOnlyTokens && t.isRemote
 		labels := map[string]string{}
 		for name, value := range t.Labels {
 			labels[string(name)] = string(value)
