@@ -29,6 +29,7 @@ type RuleGroup struct {
 // A LoadedRule is an alert rule or a recording rule that Prometheus has loaded.
 type LoadedRule struct {
 	Name, Query         string
+	Type                v1.RuleType
 	Labels, Annotations map[string]string
 	Health              v1.RuleHealth
 	LastError           string

@@ -31,7 +31,7 @@ func (s Scrape) remoteItems() (items []Item) {
 		case s.Errors[c.Name] != nil:
 			items = append(items, Item{title(c.Name), Failed, s.Errors[c.Name].Error(), RemoteRepair})
 		case c.Name == "pve" && s.Is(metricname.RemoteUp, 0):
-			items = append(items, Item{title(c.Name), Failed, "no node answers the running exporter", RemoteRepair})
+			items = append(items, Item{title(c.Name), Failed, "the running exporter reads no node", RemoteRepair})
 		case isOfCluster(c) && s.hasSeries(c):
 			items = append(items, Item{title(c.Name), OK, s.summary(c.Name), ""})
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/prom"
@@ -22,6 +23,7 @@ type deliveryCheck struct {
 	alerts              []amroute.Labels // the labels of all alerts that Quorate ships
 	samples             []amroute.Labels // a few alerts, with the labels that the checked Prometheus would give them; nil if these are unknown
 	loaded              []amroute.Labels // all loaded alerts, with such labels
+	sender              ammerge.Sender   // all loaded rules
 	lacksExternalLabels bool             // the external labels of Prometheus could not be read
 	lacksRules          bool             // no rules of Quorate were found, so it is unknown which inhibition rules fit
 	isCore              bool             // Prometheus has only the core alerts
@@ -49,6 +51,7 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p prom.Client, d deliv
 			"allow access to /api/v1/status/config of Prometheus"))
 	}
 	d.lacksExternalLabels = err != nil
+	d.sender.External = external
 	if s.hasRulesAndTargets() {
 		d.testDescription = s.testDescription()
 		d.samples = s.sampleAlerts(d.alerts, external)
@@ -102,7 +105,7 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p prom.Client, mus
 	answers := good(alertmanagerItem, address+" answers")
 	inhibitions := d.checkInhibitions(config)
 	if d.samples == nil {
-		items := append([]check.Item{answers, inhibitions}, notChecked("routes", "receivers", "notifications")...)
+		items := slices.Concat([]check.Item{answers}, inhibitions, notChecked("routes", "receivers", "notifications"))
 		if d.testAlert {
 			items = append(items, notChecked("test alert")...)
 		}
@@ -113,7 +116,7 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p prom.Client, mus
 	if d.lacksExternalLabels && receivers[0].State == check.Failed {
 		receivers = []check.Item{unknown("receivers", "without the external labels: "+receivers[0].Found, "")}
 	}
-	items := slices.Concat([]check.Item{answers, config.checkRoutes(d.samples)}, config.checkDelays(d.loaded), []check.Item{inhibitions}, receivers)
+	items := slices.Concat([]check.Item{answers, config.checkRoutes(d.samples)}, config.checkDelays(d.loaded), inhibitions, receivers)
 	if !d.testAlert {
 		return slices.Concat(items, config.checkTemplates(d.samples), config.checkNotifications(ctx, p, d.samples, nil))
 	}

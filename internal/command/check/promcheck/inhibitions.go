@@ -1,29 +1,16 @@
 package promcheck
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amroute"
-	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 )
-
-type inhibition struct {
-	Source, Target amroute.Matchers
-	Equal          []string
-}
-
-// UnmarshalYAML reads an entry of inhibit_rules.
-func (i *inhibition) UnmarshalYAML(n *yaml.Node) error {
-	source, sourceErr := amroute.ReadMatchers(n, "source_")
-	target, targetErr := amroute.ReadMatchers(n, "target_")
-	*i = inhibition{source, target, texts(yamledit.Get(n, "equal"))}
-	return errors.Join(sourceErr, targetErr)
-}
 
 // A suppression is one effect of an inhibition rule: the alert source suppresses the alert target if they agree in the labels in equal.
 type suppression struct{ source, target, equal string }
@@ -45,8 +32,8 @@ func selected(matchers amroute.Matchers, alerts []amroute.Labels) (all []string)
 	return all
 }
 
-// effects returns each pair of alerts in which this inhibition rule lets one suppress the other.
-func (i inhibition) effects(alerts []amroute.Labels) (all []suppression) {
+// effects returns each pair of alerts in which an inhibition rule lets one suppress the other.
+func effects(i amroute.Inhibition, alerts []amroute.Labels) (all []suppression) {
 	targets := selected(i.Target, alerts)
 	for _, source := range selected(i.Source, alerts) {
 		for _, target := range targets {
@@ -61,24 +48,66 @@ func (i inhibition) effects(alerts []amroute.Labels) (all []suppression) {
 func (c routing) missingInhibitions(example routing, alerts []amroute.Labels) int {
 	loaded := map[suppression]bool{}
 	for _, i := range c.Inhibitions {
-		for _, effect := range i.effects(alerts) {
+		for _, effect := range effects(i, alerts) {
 			loaded[effect] = true
 		}
 	}
 
 	missing := 0
 	for _, want := range example.Inhibitions {
-		if slices.ContainsFunc(want.effects(alerts), func(effect suppression) bool { return !loaded[effect] }) {
+		if slices.ContainsFunc(effects(want, alerts), func(effect suppression) bool { return !loaded[effect] }) {
 			missing++
 		}
 	}
 	return missing
 }
 
-// checkInhibitions checks that the inhibition rules of Alertmanager fit the loaded alerts. The full set needs all of the shipped example.
+// sender returns the loaded rules and the clusters.
+func (s snapshot) sender() (sender ammerge.Sender) {
+	for _, r := range s.rules {
+		sender.Ours = append(sender.Ours, r.definition())
+	}
+	for _, r := range s.otherRules {
+		sender.Theirs = append(sender.Theirs, r.definition())
+	}
+	for _, t := range s.targets {
+		sender.Clusters = append(sender.Clusters, t.cluster)
+	}
+	sender.Clusters = distinct(sender.Clusters)
+	return sender
+}
+
+func (r rule) definition() alerts.Rule {
+	if r.Type == v1.RuleTypeRecording {
+		return alerts.Rule{Record: r.Name, Expr: r.Query, Labels: r.Labels}
+	}
+	return alerts.Rule{Alert: r.Name, Expr: r.Query, Labels: r.Labels}
+}
+
+const inhibitionsItem = "inhibitions"
+
+// checkInhibitions checks Quorate's inhibition rules, and then that those of the user lose no message. Until the first are right, a rule of
+// an older version would be taken for one of the user.
+func (d deliveryCheck) checkInhibitions(c routing) (items []check.Item) {
+	ours := d.checkOurInhibitions(c)
+	if ours.State != check.OK {
+		return []check.Item{ours}
+	}
+
+	losses, err := d.sender.Losses(c.root)
+	if err != nil {
+		return []check.Item{unknown(inhibitionsItem, err.Error(), "")}
+	}
+	for _, loss := range losses {
+		items = append(items, failed(inhibitionsItem, loss.Problem, "in alertmanager.yml, replace it by this rule, and reload Alertmanager: "+loss.Repaired))
+	}
+	return orGood(items, inhibitionsItem, ours.Found)
+}
+
+// checkOurInhibitions checks that the inhibition rules of Alertmanager fit the loaded alerts. The full set needs all of the shipped example.
 // The core alerts lack labels that those rules compare, so they could suppress a core alert about another node.
-func (d deliveryCheck) checkInhibitions(c routing) check.Item {
-	const name = "inhibitions"
+func (d deliveryCheck) checkOurInhibitions(c routing) check.Item {
+	const name = inhibitionsItem
 	if d.lacksRules {
 		return notChecked(name)[0]
 	}

@@ -51,6 +51,7 @@ func Run(ctx context.Context, p prom.Client, testAlert bool, show func(line stri
 	delivery := deliveryCheck{
 		example:    example,
 		alerts:     alertLabels(shipped),
+		sender:     s.sender(),
 		lacksRules: len(s.rules) == 0,
 		isCore:     s.core != nil,
 		usesBundle: s.usesBundle(),

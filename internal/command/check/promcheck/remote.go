@@ -54,7 +54,7 @@ func (s snapshot) checkRemote(name string, c cluster) (items []check.Item) {
 			"load core.yaml instead, or install the package on the nodes and scrape those"))
 	}
 	if blind != nil {
-		items = append(items, failed(name, "no node answers the exporter at "+list(blind), check.RemoteRepair))
+		items = append(items, failed(name, "the exporter at "+list(blind)+" reads no node", check.RemoteRepair))
 	}
 	return orGood(items, name, list(c.members())+", read through the API")
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/template"
 
 	"go.yaml.in/yaml/v3"
 
@@ -24,7 +23,7 @@ const mergeRepair = "run `quorate bundle alertmanager --write /etc/prometheus/al
 type routing struct {
 	root        *yaml.Node
 	route       *amroute.Route
-	Inhibitions []inhibition `yaml:"inhibit_rules"`
+	Inhibitions []amroute.Inhibition `yaml:"inhibit_rules"`
 	Receivers   []receiver
 }
 
@@ -60,13 +59,6 @@ func parseRouting(text []byte) (r routing, err error) {
 	}
 	r.route, err = amroute.Read(yamledit.Get(r.root, "route"))
 	return r, err
-}
-
-func texts(list *yaml.Node) (all []string) {
-	for _, item := range yamledit.Items(list) {
-		all = append(all, item.Value)
-	}
-	return all
 }
 
 func shippedRouting() (routing, error) {
@@ -127,27 +119,11 @@ func (s snapshot) inEachCluster(name string, labels, external map[string]string)
 	for _, cluster := range distinct(clusters) {
 		sample := amroute.Labels{}
 		maps.Copy(sample, external)
-		maps.Copy(sample, expandLabels(labels, cluster))
+		maps.Copy(sample, amroute.ExpandLabels(labels, cluster))
 		sample["alertname"] = name
 		all = append(all, sample)
 	}
 	return all
-}
-
-// expandLabels returns the labels that a rule gives to an alert of one cluster. It expands templates in their values, which a bundle uses
-// for labels that depend on the cluster. Empty labels are dropped.
-func expandLabels(labels map[string]string, cluster string) amroute.Labels {
-	expanded := amroute.Labels{"cluster": cluster}
-	for name, value := range labels {
-		var text strings.Builder
-		// Define $labels as Prometheus does, so that a value such as "{{ $labels.cluster }}" can be expanded.
-		t, err := template.New(name).Parse("{{ $labels := . }}" + value)
-		if err == nil && t.Execute(&text, map[string]string{"cluster": cluster}) == nil {
-			expanded[name] = text.String()
-		}
-	}
-	maps.DeleteFunc(expanded, func(_, value string) bool { return value == "" })
-	return expanded
 }
 
 func (c routing) receiverOf(r *amroute.Route) receiver {
