@@ -125,7 +125,13 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} has left the cluster and is not back
           description: >-
-            Node {{ $labels.node }} was shut down, or its corosync was stopped, and it is not back. Guests that stayed on it may be off.
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $off := printf "group by (id, name) (quorate_guest_off_with_node_info{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node -}}
+            Node {{ $labels.node }} was shut down, or its corosync was stopped, and it is not back.
+            {{ with query $off | sortByLabel "id" }}Guests with "Start at boot" went down with it: {{ template "five" . }}.
+            {{- else }}Guests that stayed on it may be off.{{ end }}
             This alert also ends if the cluster loses quorum, so "resolved" is no proof.
             First step: Find out if the node is off on purpose. If not, look at its console (IPMI), and start it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
@@ -549,8 +555,9 @@ groups:
       # A shared storage has no node, so it fires only one alert. The root file system of a node is the storage "/".
       - alert: StorageNearFull
         expr: |
-          last_over_time(max by (cluster, node, storage) (label_replace(
-            quorate_alert_value{alert="StorageNearFull"} > quorate_alert_limit{alert="StorageNearFull"}, "node", "$1", "storage_node", "(.*)"))[80s:15s])
+          max by (cluster, node, storage) (label_replace(
+            max_over_time(quorate_alert_value{alert="StorageNearFull"}[80s]) > last_over_time(quorate_alert_limit{alert="StorageNearFull"}[80s]),
+            "node", "$1", "storage_node", "(.*)"))
         for: 15m
         keep_firing_for: 1m
         labels: {severity: warning, subject: backups}
@@ -720,13 +727,16 @@ groups:
   - name: quorate-core-early-warnings
     interval: 15s
     rules:
-      # The cache of ZFS does not count. The delay of the end keeps a value near the threshold from sending one message after another.
+      # The cache of ZFS does not count. While the alert fires, the highest value of half an hour counts, so that a value near the threshold
+      # does not send one message after another. Unlike with keep_firing_for, a higher limit still ends it at once.
       - alert: NodeMemoryLow
         expr: |
-          max by (cluster, node) (
-            max_over_time(quorate_alert_value{alert="NodeMemoryLow"}[90s]) > last_over_time(quorate_alert_limit{alert="NodeMemoryLow"}[90s]))
+          max by (cluster, node) ((
+            max_over_time(quorate_alert_value{alert="NodeMemoryLow"}[31m])
+              and on (cluster, node) ALERTS{alertname="NodeMemoryLow", alertstate="firing", subject!=""}
+            or max_over_time(quorate_alert_value{alert="NodeMemoryLow"}[90s])
+          ) > last_over_time(quorate_alert_limit{alert="NodeMemoryLow"}[31m]))
         for: 15m
-        keep_firing_for: 30m
         labels: {severity: warning, subject: hardware}
         annotations:
           summary: Node {{ $labels.node }} is short of memory
@@ -738,10 +748,12 @@ groups:
       # The file cache does not count. The exporter leaves out containers below 0.5, also for the next alert.
       - alert: ContainerMemoryLow
         expr: |
-          max by (cluster, node, id, name, tags, resource_pool) (
-            max_over_time(quorate_alert_value{alert="ContainerMemoryLow"}[90s]) > last_over_time(quorate_alert_limit{alert="ContainerMemoryLow"}[90s]))
+          max by (cluster, node, id, name, tags, resource_pool) ((
+            max_over_time(quorate_alert_value{alert="ContainerMemoryLow"}[31m])
+              and on (cluster, node, id) ALERTS{alertname="ContainerMemoryLow", alertstate="firing", subject!=""}
+            or max_over_time(quorate_alert_value{alert="ContainerMemoryLow"}[90s])
+          ) > last_over_time(quorate_alert_limit{alert="ContainerMemoryLow"}[31m]))
         for: 15m
-        keep_firing_for: 30m
         labels: {severity: warning, subject: guests}
         annotations:
           summary: Container {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) is short of memory
@@ -754,10 +766,12 @@ groups:
       # Proxmox VE reports only the root disk of a container, and no file system of a VM.
       - alert: ContainerDiskNearFull
         expr: |
-          max by (cluster, node, id, name, tags, resource_pool) (
-            max_over_time(quorate_alert_value{alert="ContainerDiskNearFull"}[90s]) > last_over_time(quorate_alert_limit{alert="ContainerDiskNearFull"}[90s]))
+          max by (cluster, node, id, name, tags, resource_pool) ((
+            max_over_time(quorate_alert_value{alert="ContainerDiskNearFull"}[31m])
+              and on (cluster, node, id) ALERTS{alertname="ContainerDiskNearFull", alertstate="firing", subject!=""}
+            or max_over_time(quorate_alert_value{alert="ContainerDiskNearFull"}[90s])
+          ) > last_over_time(quorate_alert_limit{alert="ContainerDiskNearFull"}[31m]))
         for: 15m
-        keep_firing_for: 30m
         labels: {severity: warning, subject: guests}
         annotations:
           summary: The root disk of {{ $labels.id | reReplaceAll "lxc/" "ct:" }} ({{ $labels.name }}) is nearly full
@@ -770,10 +784,12 @@ groups:
       # A pool without a storage in Proxmox VE, such as one for Kubernetes. StorageNearFull names the others.
       - alert: CephPoolNearFull
         expr: |
-          max by (cluster, pool) (
-            max_over_time(quorate_alert_value{alert="CephPoolNearFull"}[90s]) > last_over_time(quorate_alert_limit{alert="CephPoolNearFull"}[90s]))
+          max by (cluster, pool) ((
+            max_over_time(quorate_alert_value{alert="CephPoolNearFull"}[31m])
+              and on (cluster, pool) ALERTS{alertname="CephPoolNearFull", alertstate="firing", subject!=""}
+            or max_over_time(quorate_alert_value{alert="CephPoolNearFull"}[90s])
+          ) > last_over_time(quorate_alert_limit{alert="CephPoolNearFull"}[31m]))
         for: 15m
-        keep_firing_for: 30m
         labels: {severity: warning, subject: ceph}
         annotations:
           summary: Ceph pool {{ $labels.pool }} is nearly full
@@ -782,11 +798,15 @@ groups:
             First step: On a node, run `ceph df` to see which pools need the space. Delete what is not needed, or add disks.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md
 
-      # A node is online, but its HA agent writes no status. A restarted exporter counts from 0 again, so the end is delayed.
+      # A node is online, but its HA agent writes no status. A restarted exporter counts from 0 again, so the end is delayed,
+      # but not after an exception, which has the value -1.
       - alert: HALRMDead
-        expr: max by (cluster, node) (last_over_time(quorate_alert_value{alert="HALRMDead"}[90s])) >= 120
+        expr: |
+          max by (cluster, node) (
+            last_over_time(quorate_alert_value{alert="HALRMDead"}[90s]) >= 120
+            or max_over_time(quorate_alert_value{alert="HALRMDead"}[330s]) >= 120 and last_over_time(quorate_alert_value{alert="HALRMDead"}[330s]) >= 0
+              and on (cluster, node) ALERTS{alertname="HALRMDead", alertstate="firing", subject!=""})
         for: 1m
-        keep_firing_for: 4m
         labels: {severity: warning, subject: ha}
         annotations:
           summary: The HA agent of node {{ $labels.node }} does not work
@@ -797,11 +817,14 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
 
       # One alert for all running guests that no enabled job saves. The exporter gives a new guest a day to get one.
-      # The end is delayed, because such a guest is off while its node reboots.
+      # The end is delayed, because such a guest is off while its node reboots. An exception ends it at once.
       - alert: GuestNotBackedUp
-        expr: last_over_time(max by (cluster) (quorate_guests_not_backed_up)[35m:15s]) > 0
+        expr: |
+          last_over_time(max by (cluster) (quorate_guests_not_backed_up)[35m:15s]) > 0
+          or count by (cluster) (group by (cluster, id) (last_over_time(quorate_guest_not_backed_up_info[30m]))
+            unless on (cluster, id) last_over_time(quorate_guest_backup_excused[30m]))
+            and on (cluster) ALERTS{alertname="GuestNotBackedUp", alertstate="firing", subject!=""}
         for: 1h
-        keep_firing_for: 30m
         labels: {severity: warning, subject: backups}
         annotations:
           summary: Running guests are in no backup job
@@ -819,10 +842,12 @@ groups:
       # The certificate of a node's web interface expires within two weeks. One that Proxmox VE is about to renew does not count.
       - alert: NodeCertificateExpires
         expr: |
-          min by (cluster, node) (last_over_time(quorate_alert_value{alert="NodeCertificateExpires"}[90s]) - time()
-            < last_over_time(quorate_alert_limit{alert="NodeCertificateExpires"}[90s]))
+          min by (cluster, node) ((
+            last_over_time(quorate_alert_value{alert="NodeCertificateExpires"}[31m])
+              and on (cluster, node) ALERTS{alertname="NodeCertificateExpires", alertstate="firing", subject!=""}
+            or last_over_time(quorate_alert_value{alert="NodeCertificateExpires"}[90s])
+          ) - time() < last_over_time(quorate_alert_limit{alert="NodeCertificateExpires"}[31m]))
         for: 15m
-        keep_firing_for: 30m
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: A certificate for node {{ $labels.node }} {{ if gt $value 0.0 }}expires soon{{ else }}has expired{{ end }}
@@ -856,10 +881,12 @@ groups:
       # The usage of a storage does not show the metadata. The snapshot of a backup needs some for a while.
       - alert: ThinPoolMetadataNearFull
         expr: |
-          max by (cluster, node, pool) (
-            last_over_time(quorate_alert_value{alert="ThinPoolMetadataNearFull"}[35m]) > last_over_time(quorate_alert_limit{alert="ThinPoolMetadataNearFull"}[35m]))
+          max by (cluster, node, pool) ((
+            max_over_time(quorate_alert_value{alert="ThinPoolMetadataNearFull"}[30m])
+              and on (cluster, node, pool) ALERTS{alertname="ThinPoolMetadataNearFull", alertstate="firing", subject!=""}
+            or last_over_time(quorate_alert_value{alert="ThinPoolMetadataNearFull"}[35m])
+          ) > last_over_time(quorate_alert_limit{alert="ThinPoolMetadataNearFull"}[35m]))
         for: 30m
-        keep_firing_for: 30m
         labels: {severity: warning, subject: hardware}
         annotations:
           summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
@@ -1012,7 +1039,7 @@ groups:
       - alert: QuorateExporterTooOld
         expr: |
           group by (cluster, instance) (last_over_time(quorate_source_up[90s]))
-            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 3
+            unless on (cluster, instance) last_over_time(quorate_core_metrics_version[90s]) >= 4
         for: 5m
         labels: {severity: warning, subject: exporter, node: '{{ $labels.instance | reReplaceAll "([.][a-zA-Z].*|:[0-9]+)$" "" }}'}
         annotations:

@@ -21,8 +21,12 @@ type alertInput struct {
 	healthy float64 // the value without a fault, which an excused object gets. An alert with a limit has none.
 	// keepsHealth is for a rule that bridges long gaps, or reads the last value. Other rules get only the series with a fault.
 	keepsHealth bool
+	marksExcuse bool // an excused fault gets excusedValue, by which its rule can tell it from a repair or a gap
 	ofGuest     bool // the alert is about one guest, so its series get the labels of that guest
 }
+
+// excusedValue is below each value of a fault or of health.
+const excusedValue = -1
 
 // alertInputs returns the inputs of all core alerts that the exporter can excuse. If several series have the same labels, the highest
 // value counts.
@@ -60,7 +64,7 @@ func alertInputs() []alertInput {
 		{alert: "CephHealthWarning", metric: cephCheckRaised.Name, labels: "name", where: is("level", "warning")},
 
 		{alert: "HAManagerDead", metric: haCondition.Name, labels: "condition", where: is("condition", "manager", "no_master"), keepsHealth: true},
-		{alert: "HALRMDead", metric: haCondition.Name, labels: "node", where: is("condition", string(hawatch.KindAgent)), keepsHealth: true},
+		{alert: "HALRMDead", metric: haCondition.Name, labels: "node", where: is("condition", string(hawatch.KindAgent)), keepsHealth: true, marksExcuse: true},
 		{alert: "HAFailoverFailed", metric: failoverFailed.Name, labels: "node", ofGuest: true, keepsHealth: true},
 		{alert: "GuestDown", metric: guestDown.Name, labels: "node", ofGuest: true, keepsHealth: true},
 		{alert: "GuestStorageLost", metric: guestAffected.Name, labels: "id", where: is("effect", "storage")},
@@ -97,7 +101,7 @@ func alertInputs() []alertInput {
 		{alert: "ThinPoolMetadataFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true},
 		{alert: "ThinPoolMetadataFull", metric: thinPoolFailed.Name, labels: "node pool", keepsHealth: true},
 
-		{alert: "QuorateSourceDown", metric: sourceUp.Name, labels: "source", healthy: 1},
+		{alert: "QuorateSourceDown", metric: sourceUp.Name, labels: "source", healthy: 1, marksExcuse: true},
 		{alert: "QuorateTokenExpires", metric: pveTokenExpiry.Name, keepsHealth: true},
 		{alert: "QuorateFaultsNotSaved", metric: faultsUnsaved.Name, labels: "node"},
 		{alert: "QuorateExporterOpen", metric: exporterOpen.Name, labels: "node"},

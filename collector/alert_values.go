@@ -18,7 +18,7 @@ import (
 var (
 	alertValue = NewGauge("quorate_alert_value",
 		"Only for core.yaml and the dashboards. What the rule of an alert reads: [the value of another metric](exporter.md#what-the-core-reads), "+
-			"or that of health if the alerts file excuses the object. A series has only the labels that its alert needs.",
+			"or that of health, or -1, if the alerts file excuses the object. A series has only the labels that its alert needs.",
 		"alert", "boot", "ceph_daemon", "condition", "daemon", "id", "link", "model", "name", "node", "osd_host", "peer", "pool", "pool_id",
 		"reason", "resource_pool", "serial", "source", "status", "storage", "storage_node", "tags", "target", "vmid")
 	alertLimit = NewGauge("quorate_alert_limit",
@@ -114,13 +114,17 @@ func (a AlertScrape) seriesOf(in alertInput, s Series, v float64) (one alertSeri
 		}
 		one.limit = a.settings.Limit(in.alert, o)
 		isFault = limit.IsPassed(v, one.limit)
-		isExported = isFault || limit.IsPassed(v, limit.Base()) // so that a higher limit ends the alert at once
+		isExported = isFault || one.limit != limit.Base() // so that a higher limit ends the alert at once
 	} else {
-		if a.excuses(in.alert, s, o, v) {
+		isExcused := a.excuses(in.alert, s, o, v)
+		switch {
+		case isExcused && in.marksExcuse:
+			one.value = excusedValue
+		case isExcused:
 			one.value = in.healthy
 		}
-		isFault = one.value != in.healthy
-		isExported = isFault
+		isFault = !isExcused && v != in.healthy
+		isExported = one.value != in.healthy
 	}
 	if !isExported && !in.keepsHealth {
 		return one, false

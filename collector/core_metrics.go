@@ -9,7 +9,7 @@ import (
 )
 
 // CoreMetricsVersion is the value of quorate_core_metrics_version. It rises when core.yaml begins to need a metric that older exporters lack.
-const CoreMetricsVersion = 3
+const CoreMetricsVersion = 4
 
 var coreVersion = NewGauge(metricname.CoreMetricsVersion,
 	"Version of the metrics that this exporter provides for core.yaml. Absent in Quorate 0.12.0 and older.")

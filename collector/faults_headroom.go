@@ -31,6 +31,8 @@ var (
 			"Absent in place of 0 if the status of a guest without a job is unknown.")
 	guestNotBackedUp = NewGauge("quorate_guest_not_backed_up_info",
 		"1 for each guest that quorate_guests_not_backed_up counts.", "node", "id", "name")
+	guestNeedsNoBackup = NewGauge("quorate_guest_backup_excused",
+		"1 for a guest that no enabled backup job saves, and that the tag no-backup or the alerts file excuses. Else absent.", "id")
 )
 
 // addHeadroom adds the values that the early warnings compare with their thresholds, for the nodes that this exporter watches.
@@ -70,6 +72,13 @@ func (m *Metrics) addGuestsNotBackedUp(state cluster.State) {
 	}
 	for _, g := range guests {
 		m.Add(guestNotBackedUp, 1, g.Node, g.ID().Label(), g.Name)
+	}
+
+	for _, g := range state.Guests {
+		isExcused := cluster.HasNoBackupTag(g) || state.Excuses(cluster.GuestNotBackedUp, cluster.GuestObject(g))
+		if isExcused && state.Headroom.WithoutBackupJob[g.VMID] && state.Watches(g.Node) {
+			m.Add(guestNeedsNoBackup, 1, g.ID().Label())
+		}
 	}
 }
 

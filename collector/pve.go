@@ -109,6 +109,8 @@ type PVENodeSource struct {
 	API     PVEAPI                                              // nil without an API token
 	Facts   *CachedAnswers                                      // nil without an API token
 
+	// OfflineGuests returns the onboot setting of each guest of the nodes that are offline. It may be nil.
+	OfflineGuests func(context.Context) (map[pve.GuestID]bool, error)
 	// CephManager reports whether a Ceph manager should run on this node. It may be nil.
 	CephManager func(context.Context) (bool, error)
 	// Processes returns the guests that have a process on this node, or nil if that is unknown. It may be nil.
@@ -140,6 +142,9 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	var replicationErr error
 	reads := map[string]func() error{
 		"configurations of the guests": func() (err error) { guests, err = s.Guests(ctx); return err },
+	}
+	if s.OfflineGuests != nil && members.Offline() != nil {
+		reads["configurations of the guests of offline nodes"] = func() (err error) { m.onBootOfOffline, err = s.OfflineGuests(ctx); return err }
 	}
 	if s.Processes != nil {
 		reads["processes of the guests"] = func() (err error) { m.processes, err = s.Processes(ctx); return err }

@@ -310,6 +310,7 @@ func (s *Scrape) derived(f MetricSet, d demand) (m Metrics) {
 		m.addProcesses(corrected, s.faults.Guests)
 		state = s.withLastSeen(state)
 		withSpares := s.addSpareNodes(&m, f, state)
+		s.addGuestsOffWithNode(&m, state)
 		s.addAffectedGuests(&m, state)
 		m.addStorageFaults(state, s.metrics.silent)
 		s.addFailedReplications(&m, state)

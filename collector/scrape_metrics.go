@@ -62,12 +62,13 @@ type Metrics struct {
 	onDemand []func(*Metrics, demand)
 
 	// Data that a collector passes on to the derived metrics, because its own metrics do not contain it.
-	failover *pve.Failover        // of the collector forecast; with a token, of pve
-	ring     *ring                // of the collector corosync
-	ha       *pve.HA              // of the collector ha
-	tasks    *watch.TaskCounts    // of the collector tasks
-	onBoot   map[pve.GuestID]bool // of the collector pve-node
-	remote   *remoteFacts         // of the collector pve
+	failover        *pve.Failover        // of the collector forecast; with a token, of pve
+	ring            *ring                // of the collector corosync
+	ha              *pve.HA              // of the collector ha
+	tasks           *watch.TaskCounts    // of the collector tasks
+	onBoot          map[pve.GuestID]bool // of the collector pve-node
+	onBootOfOffline map[pve.GuestID]bool // of the collector pve-node
+	remote          *remoteFacts         // of the collector pve
 
 	processes map[pve.GuestID]bool // of the collector pve-node
 	daemons   []bootwatch.Daemon   // of the collector boot
@@ -123,6 +124,7 @@ func (m *Metrics) merge(other Metrics) {
 	}
 	if other.onBoot != nil {
 		m.onBoot = other.onBoot
+		m.onBootOfOffline = other.onBootOfOffline
 	}
 }
 

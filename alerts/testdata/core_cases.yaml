@@ -568,7 +568,7 @@ cases:
   - name: an exporter with only a token is of 0.13.0, and is upgraded after 10 minutes
     remote: true
     series:
-      - 1 quorate_core_metrics_version = 2x39 3x200
+      - 1 quorate_core_metrics_version = 3x39 4x200
     fires:
       QuorateExporterTooOld{instance="pve1:9921", node="pve1"}: 5m
     ends: 10m

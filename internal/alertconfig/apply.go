@@ -128,13 +128,13 @@ func (c Config) changeLabelsAndExemptions(files map[string][]byte, names metricn
 	})
 }
 
-// alertsByName returns one rule for each name of an alert.
+// alertsByName returns one rule for each name of an alert, and a critical one if there is one.
 func alertsByName(files map[string]ruleFile) map[string]alerts.Rule {
 	known := map[string]alerts.Rule{}
 	for _, f := range files {
 		for _, g := range f.Groups {
 			for _, r := range g.Rules {
-				if r.Alert != "" {
+				if r.Alert != "" && known[r.Alert].Labels["severity"] != "critical" {
 					known[r.Alert] = r
 				}
 			}

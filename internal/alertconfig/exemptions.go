@@ -14,7 +14,8 @@ import (
 // exemptionClause matches what withExemptions appends for a named object, also after Prometheus has reformatted it.
 var exemptionClause = lazyregexp.New(`unless on ?\([\w, ]+\) (?:label_replace\()+vector\(1\)(?:, "\w+", "[^"]*", "", ""\))+`)
 
-// withExemptions returns the expression of an alert without the exempt objects, and without the spare nodes that are shut down.
+// withExemptions returns the expression of an alert without the exempt objects, and without the spare nodes that are shut down
+// and have no guest that should run.
 func (c Config) withExemptions(rule alerts.Rule, names metricname.Names) string {
 	var matchers []string
 	for _, o := range slices.Concat(c.changeOf(rule.Alert).exempt, c.changeOf(inhibitsFor()[rule.Alert]).exempt) {
@@ -24,7 +25,8 @@ func (c Config) withExemptions(rule alerts.Rule, names metricname.Names) string 
 	}
 	if followsFromShutdown(rule) {
 		for _, node := range c.spareNodes {
-			shutDown := "max by (cluster, node) (quorate_node_failed) == 0 and " + constantMatcher(node.Cluster, "node", node.Name)
+			shutDown := "max by (cluster, node) (quorate_node_failed) == 0 and " + constantMatcher(node.Cluster, "node", node.Name) +
+				" unless on (cluster, node) quorate_guest_off_with_node_info"
 			matchers = append(matchers, "on (cluster, node) "+rulegen.MarkAsUsers(shutDown))
 		}
 	}

@@ -36,15 +36,16 @@ func TestSwitchesRemoveAlertsAndTheirRecords(t *testing.T) {
 	recordName := regexp.MustCompile(`[a-z_]+(:\w+)+`)
 
 	for _, c := range []struct{ file, kept, removed string }{
-		{backupsOff, "GuestDown quorate:storage_used:ratio", "StorageFull BackupFailed quorate:storage_full:seen"},
-		{backupsOff + "alerts: {StorageFull: {enabled: true}, BackupFailed: {for: 1h}}", "StorageFull quorate:storage_full:seen", "BackupFailed"},
+		{backupsOff, "StorageFull GuestStorageLost quorate:storage_used:ratio", "StorageNearFull BackupFailed quorate:storage_near_full:seen"},
+		{backupsOff + "alerts: {StorageNearFull: {enabled: true}, BackupFailed: {for: 1h}}", "StorageNearFull quorate:storage_near_full:seen", "BackupFailed"},
+		{backupsOff + "alerts: {StorageFull: {enabled: false}}", "GuestStorageLost", "StorageFull quorate:storage_full:seen"},
 		{
-			backupsOff + "groups: [{name: a, rules: [{record: 'my:full', expr: 'quorate:storage_full:lasting'}]}]",
-			"quorate:storage_full:seen", "quorate:storage_near_full:lasting",
+			backupsOff + "groups: [{name: a, rules: [{record: 'my:full', expr: 'quorate:storage_near_full:lasting'}]}]",
+			"quorate:storage_near_full:seen", "StorageNearFull",
 		},
-		{backupsOff + `groups: [{name: a, rules: [{record: 'my:all', expr: '{__name__=~"quo.+"}'}]}]`, "quorate:storage_full:seen", "StorageFull"},
+		{backupsOff + `groups: [{name: a, rules: [{record: 'my:all', expr: '{__name__=~"quo.+"}'}]}]`, "quorate:storage_near_full:seen", "StorageNearFull"},
 		{"subjects: {quorum: {enabled: false}}", "NodeDown ClusterQuorumLost ClusterUnreachable NodeAway Heartbeat", "ClusterQuorumAtRisk"},
-		{"subjects: {ceph: {enabled: false}, ha: {enabled: true}}", "HANoMaster", "CephOSDDown CephDaemonsAway"},
+		{"subjects: {ceph: {enabled: false}, ha: {enabled: true}}", "HANoMaster CephPGsInactive CephDaemonsAway", "CephOSDDown"},
 		{"alerts: {DiskLost: {enabled: false}, CephNetworkDown: {enabled: false}}", "CephOSDDown", "CephOSDDiskLost CorosyncLinkSharesFault"},
 	} {
 		rules, err := applied(t, []byte(c.file))

@@ -89,6 +89,27 @@ func TestNoSubjectExcusesTheLossOfANodeOrOfQuorum(t *testing.T) {
 	}
 }
 
+func TestASubjectSwitchesOffOnlyWarnings(t *testing.T) {
+	s := readSettings(t, `subjects: {backups: {enabled: false}, migration: {enabled: false}}
+alerts:
+  BackupFailed: {severity: critical}
+  VMPausedAfterMigration: {severity: warning}
+  GuestStorageLost: {enabled: false}
+`)
+	for alert, want := range map[string]bool{
+		"StorageNearFull":        true,
+		"StorageFull":            false,
+		"VMStoppedByError":       false,
+		"BackupFailed":           false,
+		"VMPausedAfterMigration": true,
+		"GuestStorageLost":       true,
+	} {
+		if got := s.Excuses(alert, normal.Object{}); got != want {
+			t.Errorf("%s is off: %t", alert, got)
+		}
+	}
+}
+
 func TestMistakesInObjectsNameTheirLine(t *testing.T) {
 	testkit.Slow(t)
 	many := "[" + strings.Repeat("100, ", maxObjects) + "100]"

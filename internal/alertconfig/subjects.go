@@ -1,6 +1,7 @@
 package alertconfig
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -97,12 +98,13 @@ func (c Config) alertsOff(known map[string]alerts.Rule) (names []string) {
 	return names
 }
 
-// isEnabled returns the user's choice for an alert, or else that for its subject.
+// isEnabled returns the user's choice for an alert, or else that for its subject. A subject switches off no alert that is critical, by
+// default or by the user's choice.
 func (c Config) isEnabled(rule alerts.Rule) bool {
 	switch one := c.changeOf(rule.Alert); {
 	case one.off:
 		return false
-	case one.on, slices.Contains(Causes(), rule.Alert):
+	case one.on, slices.Contains(Causes(), rule.Alert), cmp.Or(one.labels["severity"], rule.Labels["severity"]) == "critical":
 		return true
 	}
 	return !slices.Contains(c.subjectsOff(), rule.Labels["subject"])

@@ -27,13 +27,10 @@ func (c Config) Summary() string {
 	}
 
 	if subjects := c.subjectsOff(); subjects != nil {
-		parts = append(parts, "switches off the alerts about "+strings.Join(subjects, ", "))
-		if slices.Contains(subjects, "quorum") {
-			kept = append(kept, Causes()...)
-		}
+		parts = append(parts, "switches off the warnings about "+strings.Join(subjects, ", "))
 		if kept != nil {
 			slices.Sort(kept)
-			parts = append(parts, "keeps "+strings.Join(slices.Compact(kept), ", "))
+			parts = append(parts, "keeps "+strings.Join(kept, ", "))
 		}
 	}
 	if off != nil {

@@ -21,6 +21,29 @@ type LastSeen struct {
 	// LostWith is set if another node has taken the guest over from a lost node. It names the lost node, and is cleared when that node is
 	// back.
 	LostWith string `json:"-"`
+	// AwaitsBoot is true for a guest without HA that has "Start at boot", and ran until its node left the cluster or began to shut down.
+	// It is false with the tag no-alert.
+	AwaitsBoot bool `json:"-"`
+}
+
+// GuestShutdownTime is how long a node that shuts down can take to stop its guests, before it leaves the cluster.
+const GuestShutdownTime = 10 * time.Minute
+
+// GuestsOffWithNode returns the guests that should run, and that went down with a node that was shut down. It leaves out those for which
+// the alerts file excuses GuestDown.
+func (s State) GuestsOffWithNode(node string) (all []LastSeen) {
+	if s.AbsenceOf(node).How != ShutDown {
+		return nil
+	}
+	for _, seen := range s.LastSeen {
+		if !seen.AwaitsBoot || seen.Node != node {
+			continue
+		}
+		if g, _ := s.Guest(seen.VMID); !s.Excuses(GuestDown, GuestObject(g)) {
+			all = append(all, seen)
+		}
+	}
+	return all
 }
 
 // Guest returns the ID and the name of the guest.

@@ -30,7 +30,7 @@ func (s State) IsAboveLimit(code Code, o normal.Object, share float64) bool {
 	return s.Normal.IsPassed(string(code), o, share)
 }
 
-// IsOffAsSpare reports whether a node is a spare that is shut down. It is false after a crash, and while HA should run a guest there.
+// IsOffAsSpare reports whether a node is a spare that is shut down. It is false after a crash, and while a guest should run there.
 //
 // Proxmox VE forgets the shutdown of a node, so it also counts if no exporter saw the node leave, or saw a guest run there.
 func (s State) IsOffAsSpare(node string) bool {
@@ -47,7 +47,7 @@ func (s State) isOffOnPurpose(node string) bool {
 		return false
 	}
 	isWaiting := func(v pve.HAService) bool { return v.Node == node && v.Requested == pve.HARequestStarted }
-	if s.HA != nil && slices.ContainsFunc(s.HA.Services, isWaiting) {
+	if s.HA != nil && slices.ContainsFunc(s.HA.Services, isWaiting) || s.GuestsOffWithNode(node) != nil {
 		return false
 	}
 

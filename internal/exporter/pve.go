@@ -109,10 +109,11 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 func openNodeSources(s *Sources, root *privsep.Client, members *privsep.Remote[pve.Members], on func(collector string) bool) {
 	if on("pve-node") {
 		s.PVENode = &collector.PVENodeSource{
-			Members:     members.Read,
-			Guests:      privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read,
-			CephManager: cephManagerReader(),
-			Processes:   processReader(),
+			Members:       members.Read,
+			Guests:        privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read,
+			OfflineGuests: privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readOfflineGuests).Read,
+			CephManager:   cephManagerReader(),
+			Processes:     processReader(),
 		}
 		s.Statuses["pve-node"] = []func() source.Status{members.Status}
 	}

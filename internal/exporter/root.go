@@ -77,6 +77,7 @@ const (
 	openBackups1                                  // *os.File, the other one
 	readAlerts                                    // alertsText
 	readPagerPassword                             // string, with which the status page reads the silences of this node's pager
+	readOfflineGuests                             // map[pve.GuestID]bool
 )
 
 // A machine describes what the root process has found on this machine. The web process opens its sources accordingly.
@@ -363,6 +364,7 @@ func (f *PVEConfig) modules(d dropin) (pvepage.Modules, error) {
 func (f *PVEConfig) addNodeHandlers(all map[privsep.Request]privsep.Handler, s *Sources, m machine, on func(string) bool, log *slog.Logger) {
 	all[readMembers] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.MembersFile).Read), pve.FileKinds()...)
 	all[readGuests] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.GuestFiles).Read)) // never called concurrently
+	all[readOfflineGuests] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadOfflineGuestFiles))
 	all[readBackup] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadLastBackup))
 
 	if on("forecast") {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -144,10 +145,31 @@ func ReadGuestFiles(etcPVE fs.FS) (map[GuestID]bool, error) {
 	if err != nil {
 		return nil, err
 	}
+	return readOnBoot(etcPVE, members.Node)
+}
 
+// ReadOfflineGuestFiles is ReadGuestFiles for the nodes that are offline.
+func ReadOfflineGuestFiles(etcPVE fs.FS) (map[GuestID]bool, error) {
+	members, err := ReadMembersFile(etcPVE)
+	if err != nil {
+		return nil, err
+	}
+
+	all := map[GuestID]bool{}
+	for _, node := range members.Offline() {
+		guests, err := readOnBoot(etcPVE, node)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, guests)
+	}
+	return all, nil
+}
+
+func readOnBoot(etcPVE fs.FS, node string) (map[GuestID]bool, error) {
 	guests := map[GuestID]bool{}
 	for kind, dir := range map[string]string{KindVM: "qemu-server", KindContainer: "lxc"} {
-		names, err := glob.Files(etcPVE, path.Join("nodes", members.Node, dir, "*.conf"))
+		names, err := glob.Files(etcPVE, path.Join("nodes", node, dir, "*.conf"))
 		if err != nil {
 			return nil, err
 		}

@@ -31,6 +31,16 @@ type Member struct {
 // Serves returns whether the node can write the configuration. A standalone node needs no quorum.
 func (m Members) Serves() bool { return m.Name == "" || m.Quorate }
 
+// Offline returns the names of the nodes that are known to be offline.
+func (m Members) Offline() (names []string) {
+	for _, n := range m.Nodes {
+		if n.Online.Known && !n.Online.V {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
 // Has returns whether the cluster has a node of this name, and whether that node is online.
 func (m Members) Has(name string) (listed, online bool) {
 	for _, n := range m.Nodes {

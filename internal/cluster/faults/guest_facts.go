@@ -51,13 +51,14 @@ func (t *Tracker) addGuests(f *TrackerResult, r Reading) {
 	for id, g := range t.memory.Guests {
 		if g.Name != "" { // a guest without a name was never listed with a status
 			f.Guests = append(f.Guests, cluster.LastSeen{
-				VMID:     id.VMID,
-				Kind:     id.Kind,
-				Name:     g.Name,
-				Node:     g.Node,
-				Ran:      g.Ran,
-				Stopped:  g.Stopped,
-				LostWith: g.LostWith,
+				VMID:       id.VMID,
+				Kind:       id.Kind,
+				Name:       g.Name,
+				Node:       g.Node,
+				Ran:        g.Ran,
+				Stopped:    g.Stopped,
+				LostWith:   g.LostWith,
+				AwaitsBoot: t.awaitsBoot(id, g, r),
 			})
 		}
 
@@ -97,6 +98,22 @@ func (t *Tracker) addGuests(f *TrackerResult, r Reading) {
 			f.RanOn[a.Node] = count
 		}
 	}
+}
+
+// awaitsBoot returns the value of cluster.LastSeen.AwaitsBoot. Only an exporter with a token has the tasks of an absent node. For others,
+// a stop shortly before the shutdown is a part of it.
+func (t *Tracker) awaitsBoot(id pve.GuestID, g guest, r Reading) bool {
+	d, isAbsent := t.memory.Absent[g.Node]
+	startsAtBoot := g.Own.OnBoot || r.OnBootOfOffline[id]
+	switch {
+	case !isAbsent, !startsAtBoot, g.HA != "", g.NoAlert:
+		return false
+	case g.Ran:
+		return true
+	case g.Own.Wish == wishStop && g.Own.Since.Before(r.Nodes[g.Node].Signs.StopAllBegan):
+		return false
+	}
+	return !d.At.IsZero() && d.At.Sub(g.Stopped).Abs() <= cluster.GuestShutdownTime
 }
 
 // hasReadGuestsOf reports whether the list of guests is known, and each guest of a node has had a status in it.

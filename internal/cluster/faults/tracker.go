@@ -116,6 +116,9 @@ type Reading struct {
 	Own      *OwnGuests
 	Nodes    map[string]RemoteNode // only in a remote exporter, which has no Own
 
+	// OnBootOfOffline has the option "Start at boot" of the guests of offline nodes. A remote exporter cannot read it, and remembers it.
+	OnBootOfOffline map[pve.GuestID]bool
+
 	// ShutdownSigns has those of each node that has tasks. An exporter on a node reads them only if NeedsShutdownSigns is true.
 	ShutdownSigns map[string]pve.ShutdownSigns
 

@@ -1,14 +1,9 @@
 package verdict
 
 import (
-	"time"
-
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
 )
-
-// guestShutdownTime is how long a node that shuts down can take to stop its guests, before it leaves the cluster.
-const guestShutdownTime = 10 * time.Minute
 
 // shutDownGuestProblems returns one problem for the guests without HA that stopped around the time at which their node was shut down. Other
 // nodes cannot see whether the shutdown or a person has stopped them.
@@ -20,7 +15,7 @@ func shutDownGuestProblems(s cluster.State, node string) []cluster.Problem {
 
 	p := cluster.Problem{Code: cluster.NodeDown, Severity: cluster.Warning, Subject: node, Cause: nodeDown(node)}
 	for _, seen := range s.LastSeen {
-		if left.Sub(seen.Stopped).Abs() > guestShutdownTime {
+		if left.Sub(seen.Stopped).Abs() > cluster.GuestShutdownTime {
 			continue
 		}
 		if g, _ := s.Guest(seen.VMID); g.Node == node && g.IsOff() && !s.UnderHA(g) {

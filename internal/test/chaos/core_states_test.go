@@ -21,6 +21,8 @@ type coreStates struct {
 	core   *coreWatch
 	active map[string]*tokenAlert // pending and firing alerts, by name and labels
 	fired  []*tokenAlert
+
+	sharesStore bool // another part of the test writes the series ALERTS
 }
 
 // A tokenAlert is an alert of the core, from the time at which it is pending.
@@ -73,6 +75,27 @@ func (r *coreStates) evaluate() {
 			a.endedAt = r.now
 			return true
 		})
+		if !r.sharesStore && strings.Contains(rule.Expr, "ALERTS") {
+			r.writeFiring(rule)
+		}
+	}
+}
+
+// writeFiring writes the series ALERTS for a rule that reads its own state.
+func (r *coreStates) writeFiring(rule *coreRule) {
+	store, at := r.engine.store, r.origin.Add(r.now).UnixMilli()
+	for _, a := range r.fired {
+		if a.name != rule.Alert || a.endedAt != 0 && a.endedAt != r.now {
+			continue
+		}
+
+		l := labels.NewBuilder(a.labels).Set("__name__", "ALERTS").Set("alertname", a.name).Set("alertstate", "firing")
+		one := store.get(l.Set("severity", a.severity).Set("subject", rule.Labels["subject"]).Labels(), usualInterval.Milliseconds())
+		if a.endedAt == 0 {
+			store.write(one, at, 1)
+		} else {
+			store.markStale(one, at)
+		}
 	}
 }
 

@@ -57,7 +57,7 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 		Ceph:     e.readCeph,
 		HA:       e.readHA,
 		PVE:      &collector.PVESource{API: exporterAPI{viewpoint: v}, Silences: faults.NewSilences(now)},
-		PVENode:  &collector.PVENodeSource{Members: v.membersFile, Guests: v.guestFiles, CephManager: v.managerEnabled, Processes: v.guestProcesses},
+		PVENode:  &collector.PVENodeSource{Members: v.membersFile, Guests: v.guestFiles, OfflineGuests: v.offlineGuestFiles, CephManager: v.managerEnabled, Processes: v.guestProcesses},
 		Tasks:    e.tasks.Tasks,
 		Failover: e.readFailover,
 		Pager:    sent,

@@ -39,6 +39,7 @@ func (c restartCase) judgeWithFile(t *testing.T, file string, alerts []string) j
 	c.play(t, b, packageWay, func(r *restartRun) {
 		r.settings = settingsOf(t, file)
 		r.headroom.tags, r.headroom.resourcePool = "prod;lab", "test"
+		r.alerts.sharesStore = true
 		r.fullSet = newPrometheus(groups, &b.plain, r.alerts.engine, plan{seed: 2}, func(sentAlert, time.Time) {})
 
 		r.playFor(warmUp)

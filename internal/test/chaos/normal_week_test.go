@@ -178,14 +178,11 @@ func TestAnUntidyClusterSendsFiveWarningsWithoutItsFile(t *testing.T) {
 			}
 		}
 
-		// Only keep_firing_for outlasts the excuse.
 		u.token.settings = settingsOf(t, untidyFile)
 		u.playFor(2 * time.Minute)
 		u.token.wantHeadline("healthy")
 		for _, a := range u.alerts.active {
-			if a.lastSeenAt == u.now {
-				t.Errorf("%s is still true 2 minutes after its excuse", a.subject())
-			}
+			t.Errorf("%s still fires 2 minutes after its excuse", a.subject())
 		}
 	})
 }

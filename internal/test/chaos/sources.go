@@ -185,6 +185,17 @@ func (v viewpoint) guestFiles(context.Context) (map[pve.GuestID]bool, error) {
 	return all, nil
 }
 
+func (v viewpoint) offlineGuestFiles(ctx context.Context) (map[pve.GuestID]bool, error) {
+	members, err := v.membersFile(ctx)
+	all := map[pve.GuestID]bool{}
+	for _, g := range v.guests {
+		if slices.Contains(members.Offline(), g.node.name) {
+			all[pve.GuestID{Kind: g.kind, VMID: g.vmid}] = g.onBoot
+		}
+	}
+	return all, err
+}
+
 func (v viewpoint) guestProcesses(context.Context) (map[pve.GuestID]bool, error) {
 	all := map[pve.GuestID]bool{}
 	for _, g := range v.guests {

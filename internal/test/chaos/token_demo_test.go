@@ -51,6 +51,7 @@ func playTokenDemoOf(t *testing.T, nodes, withoutJob int) (e *engine) {
 			k.stepJournals(1)
 			d.stepMigrations()
 		}
+		r.sharesStore = true
 		r.play(tokenDemoForgotten, step, func() {
 			r.writeAlerts()
 			writeProcess(r.engine.store, r.origin.Add(r.now), r.job.Name, r.target.instanceOf("up"))

@@ -72,8 +72,8 @@ func trackedTags(f collector.MetricSet) *tracker.TrackerResult {
 }
 
 // addJudgements adds the series that the real exporter derives from those of the case. The exporter has run for an hour when the case
-// begins. After each failed scrape, it starts again without any memory.
-func (e caseExporter) addJudgements(t *testing.T, settings normal.Settings) {
+// begins. After each failed scrape, it starts again without any memory. It has the settings from editedAt.
+func (e caseExporter) addJudgements(t *testing.T, edited normal.Settings, editedAt time.Duration) {
 	t.Helper()
 	all := e.parse(t)
 	judge := collector.NewCoreMetrics(time.Unix(-3600, 0))
@@ -97,6 +97,10 @@ func (e caseExporter) addJudgements(t *testing.T, settings normal.Settings) {
 			f[family.GetName()] = withGiven(family, f[family.GetName()], e)
 		}
 
+		var settings normal.Settings
+		if time.Duration(step)*coreStep >= editedAt {
+			settings = edited
+		}
 		var forCore collector.Metrics
 		collector.NewAlertScrape(now, f, settings, owners).AddTo(&forCore, f)
 		families = append(families, gatherAll(t, &forCore)...)

@@ -48,6 +48,7 @@ type coreCase struct {
 	Remote bool
 
 	settings normal.Settings // of the exporters
+	editedAt time.Duration   // before this time, they have no settings
 	gaps     []time.Duration // after each of these times, all scrapes fail for gapLength
 }
 
@@ -235,7 +236,7 @@ func (c coreCase) test(t *testing.T, common coreCases, job coreJob) coreTest {
 func (c coreCase) input(t *testing.T, common coreCases, job coreJob) (all []inputSeries) {
 	values := map[string]string{}
 	for node, exporter := range c.exporters(t, common) {
-		exporter.addJudgements(t, c.settings)
+		exporter.addJudgements(t, c.settings, c.editedAt)
 		for series, v := range exporter {
 			name, own := parseCoreSeries(t, series)
 			values[name+job.stored(own.Labels(), fmt.Sprint("pve", node)).String()] = v

@@ -48,6 +48,11 @@ func TestEachCoreRuleIsAnAlertWithTextsAndAComment(t *testing.T) {
 	}
 }
 
+// ownState returns the only selector of ALERTS that the rule of an alert may have.
+func ownState(alert string) string {
+	return `ALERTS{alertname="` + alert + `", alertstate="firing", subject!=""}`
+}
+
 func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 	const limit = 300
 	exceptions := map[string]string{
@@ -61,6 +66,9 @@ func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 
 	for _, r := range coreAlerts(t) {
 		reason, isException := exceptions[r.Alert]
+		if strings.Contains(r.Expr, ownState(r.Alert)) {
+			reason, isException = "it delays its end without keep_firing_for, which no exception could cut short", true
+		}
 		if isLong := len(r.Expr) > limit; isLong && !isException {
 			t.Errorf("%s has %d characters: let the exporter do its joins and excuses", r.Alert, len(r.Expr))
 		} else if isException && !isLong {
@@ -196,6 +204,9 @@ func TestCoreReadsDocumentedMetricsOfAnyJobAndKeepsClustersApart(t *testing.T) {
 		parser.Inspect(tree, func(n parser.Node, _ []parser.Node) error {
 			switch n := n.(type) {
 			case *parser.VectorSelector:
+				if n.String() == strings.ReplaceAll(ownState(r.Alert), ", ", ",") {
+					break
+				}
 				labels, exists := known[n.Name]
 				if !exists || strings.HasPrefix(n.Name, "ALERTS") {
 					t.Errorf("%s: nothing exports %s", r.Alert, n)

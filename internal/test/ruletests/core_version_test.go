@@ -16,9 +16,9 @@ const coreMetricsFile = "alerts/testdata/core_metrics.txt"
 
 // The last release, its CoreMetricsVersion, and the number of lines that it had in coreMetricsFile.
 const (
-	lastRelease         = "0.14.0"
-	releasedCoreVersion = 2
-	releasedCoreMetrics = 68
+	lastRelease         = "0.15.0"
+	releasedCoreVersion = 3
+	releasedCoreMetrics = 77
 )
 
 // listedCoreMetrics returns the version of each metric in coreMetricsFile.
