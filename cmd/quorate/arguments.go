@@ -20,8 +20,13 @@ func expandFiles(args []string) ([]string, error) {
 		return args, nil
 	}
 
-	app, _ := newApplication() // not the parser that runs the command, because the check of a value sets its flag
-	return describe(app).Expand(args, fileSystem())
+	return describeCopy().Expand(args, fileSystem())
+}
+
+// describeCopy describes another parser than the one that runs the command, because the check of a value sets its flag.
+func describeCopy() cli.Program {
+	app, _ := newApplication()
+	return describe(app)
 }
 
 func fileSystem() cli.Files {

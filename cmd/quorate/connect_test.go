@@ -78,7 +78,7 @@ func TestTheExporterOfConnectNeedsALoginAndHasACertificateForAPhone(t *testing.T
 	var out bytes.Buffer
 	r := &connect.Run{
 		Request: connect.Request{Node: c.Node(1).Addr(), Fingerprint: c.Node(1).Fingerprint(), Prometheus: "http://" + testkit.Address(t)},
-		Machine: m.Machine, Program: "connect.go", FirstPort: testkit.Port(t), Out: &out, Err: &bytes.Buffer{}, Redact: &ui.Redactor{},
+		Machine: m.Machine, Program: "connect.go", Commands: describeCopy(), FirstPort: testkit.Port(t), Out: &out, Err: &bytes.Buffer{}, Redact: &ui.Redactor{},
 		ReadToken: func(context.Context) (string, error) { return token, nil },
 	}
 	_, err = r.Connect(t.Context())

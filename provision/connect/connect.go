@@ -79,13 +79,19 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, i := range all {
+		if i.mistake != nil { // its cluster and its port may be unknown
+			return nil, nil, i.mistake
+		}
+	}
+
 	t := &target{}
 	if err := r.reach(ctx, t, all); err != nil {
 		return nil, nil, err
 	}
 	t.others = without(all, t.name)
-	if file := valuesOf(t.flags.own, flagWebConfig); len(file) > 0 {
-		return nil, nil, fmt.Errorf("%s has your own settings for TLS and logins, %s: remove that line to replace them", t.file(flagsName), file[0])
+	if err := t.checkFlags(); err != nil {
+		return nil, nil, err
 	}
 
 	if t.wantRecord, err = r.newRecord(ctx, t); err != nil {

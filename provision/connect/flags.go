@@ -1,10 +1,12 @@
 package connect
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/ui/cli"
 )
 
 // The lines around the part of the file of flags that the command writes.
@@ -30,53 +32,52 @@ type flagsFile struct {
 	block []flagLine
 }
 
-// A flagLine is a line of a flagsFile.
+// A flagLine is an entry of a flagsFile.
 type flagLine struct {
 	text        string
-	name, value string // "" for a comment
-	node        string // in the block: the node that the comment above the line names
+	name, value string     // "" for a comment, and for a line that names another file
+	included    []flagLine // the flags of that file
+	node        string     // in the block: the node that the comment above the line names
 }
 
 func newFlagLine(name, value string) flagLine {
 	return flagLine{text: name + "=" + value, name: name, value: value}
 }
 
-// parseFlags reads a file of flags, in the forms that `quorate serve @FILE` accepts.
-func parseFlags(data []byte) (f flagsFile) {
+// readFlags reads the flags of an instance with the parser of `quorate serve`. After a mistake, it returns the lines before it.
+func (r *Run) readFlags(i instance, data []byte) (f flagsFile, _ error) {
+	entries, err := r.Commands.Entries("serve", i.file(flagsName), data, cli.Files{
+		Read: func(name string) ([]byte, error) {
+			return textfile.Read(r.Machine.Path(i.resolve(name)), textfile.MaxConfig)
+		},
+		Exists: func(name string) bool { return r.Machine.Exists(i.resolve(name)) },
+	})
+
 	lines := &f.own
 	node := ""
-	for text := range strings.Lines(textfile.Clean(data)) {
-		text = strings.TrimRight(text, "\n")
-		words := strings.TrimSpace(text)
+	for _, e := range entries {
+		line := flagLine{text: e.Text, node: node}
+		comment := strings.TrimSpace(textfile.Clean([]byte(e.Text)))
 		switch {
-		case strings.HasPrefix(words, "# BEGIN `quorate connect`"):
+		case e.Includes:
+			for _, arg := range e.Args {
+				name, value, _ := strings.Cut(arg, "=")
+				line.included = append(line.included, newFlagLine(name, value))
+			}
+		case len(e.Args) > 0:
+			line.name, line.value, _ = strings.Cut(e.Args[0], "=")
+		case strings.HasPrefix(comment, "# BEGIN `quorate connect`"):
 			lines = &f.block
 			continue
-		case words == blockEnd && lines == &f.block:
+		case comment == blockEnd && lines == &f.block:
 			lines = &f.own
 			continue
-		case words == "" || words[0] == '#':
-			node = strings.TrimPrefix(words, "# ")
-			*lines = append(*lines, flagLine{text: text})
-			continue
-		}
-
-		words, _, _ = strings.Cut(strings.ReplaceAll(words, "\t", " "), " #")
-		words = textfile.Unquote(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(words), `\`)))
-		if last := len(*lines) - 1; !strings.HasPrefix(words, "-") && last >= 0 { // the value of the flag in the line before
-			(*lines)[last].text += "\n" + text
-			(*lines)[last].value = words
-			continue
-		}
-
-		line := flagLine{text: text, name: words, node: node}
-		if i := strings.IndexAny(words, "= "); i >= 0 {
-			line.name = words[:i]
-			line.value = textfile.Unquote(strings.TrimLeft(words[i:], "= "))
+		default:
+			node = strings.TrimPrefix(comment, "# ")
 		}
 		*lines = append(*lines, line)
 	}
-	return f
+	return f, err
 }
 
 func valuesOf(lines []flagLine, name string) (values []string) {
@@ -84,6 +85,7 @@ func valuesOf(lines []flagLine, name string) (values []string) {
 		if l.name == name {
 			values = append(values, l.value)
 		}
+		values = append(values, valuesOf(l.included, name)...)
 	}
 	return values
 }
@@ -99,10 +101,29 @@ func (f flagsFile) value(name string) string {
 	return ""
 }
 
+// exclusiveFlags returns the flags that only the block may have.
+func exclusiveFlags() []string { return []string{flagCA, flagToken, flagListen, flagWebConfig} }
+
+// checkFlags returns an error if the flags of an instance have something that a run cannot replace.
+func (i instance) checkFlags() error {
+	if file := valuesOf(i.flags.own, flagWebConfig); len(file) > 0 {
+		return fmt.Errorf("%s has your own settings for TLS and logins, %s: remove that line to replace them", i.file(flagsName), file[0])
+	}
+
+	for _, l := range slices.Concat(i.flags.own, i.flags.block) {
+		for _, name := range exclusiveFlags() {
+			if valuesOf(l.included, name) != nil {
+				return fmt.Errorf("%s includes a file with %s, which this command sets itself: move that flag into %[1]s", i.file(flagsName), name)
+			}
+		}
+	}
+	return nil
+}
+
 // withBlock returns the file with a new block. The user's lines for the flags that only the block may have become comments. Flags that
 // the user has added inside the old block move out of it.
 func (f flagsFile) withBlock(block []flagLine) flagsFile {
-	onlyInBlock := []string{flagCA, flagToken, flagListen, flagWebConfig}
+	onlyInBlock := exclusiveFlags()
 	alsoInBlock := []string{"", flagURL, flagFingerprint, flagPrometheus}
 
 	next := flagsFile{block: block}
@@ -113,7 +134,8 @@ func (f flagsFile) withBlock(block []flagLine) flagsFile {
 		next.own = append(next.own, l)
 	}
 	for _, l := range f.block {
-		if !slices.Contains(onlyInBlock, l.name) && !slices.Contains(alsoInBlock, l.name) {
+		isOurs := slices.Contains(onlyInBlock, l.name) || slices.Contains(alsoInBlock, l.name)
+		if !isOurs || l.included != nil {
 			next.own = append(next.own, l)
 		}
 	}

@@ -1,18 +1,21 @@
 package connect
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestFlagsAreReadHoweverTheyWereWrittenAndSaved(t *testing.T) {
+	w := newWorld(t)
 	const text = "# URLs\n--pve.url=a\n  --pve.url b \\\n--pve.url\nc\n--pve.url=\"d\" # the fourth\n--pve.skip-smart\n--pve.token-file = token\n"
 	for name, data := range testkit.Encodings(text) {
-		f := parseFlags(data)
+		f := w.flagsOf(string(data))
 		if got := f.values(flagURL); !slices.Equal(got, []string{"a", "b", "c", "d"}) || f.value(flagToken) != "token" {
 			t.Errorf("%s: the URLs are %q, and the token is in %q", name, got, f.value(flagToken))
 		}
@@ -20,7 +23,9 @@ func TestFlagsAreReadHoweverTheyWereWrittenAndSaved(t *testing.T) {
 }
 
 func TestWritingTheBlockTwiceGivesTheSameFileAndKeepsTheFlagsOfTheUser(t *testing.T) {
-	lines := []string{"", "# a comment", "--pve.url=a", "--pve.url\nb", "--pve.skip-smart", "--pve.ca-file\nca", "--web.listen-address :1", blockBegin, blockEnd}
+	w := newWorld(t)
+	w.write("/etc/skip-smart", "--pve.skip-smart\n", 0o644)
+	lines := []string{"", "@/etc/skip-smart", "# a comment", "--pve.url=a", "--pve.url\nb", "--pve.skip-smart", "--pve.ca-file\nca", "--web.listen-address :1", blockBegin, blockEnd}
 	block := []flagLine{{text: "# pve1"}, newFlagLine(flagURL, "c"), newFlagLine(flagListen, ":2")}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 500 {
@@ -29,11 +34,61 @@ func TestWritingTheBlockTwiceGivesTheSameFileAndKeepsTheFlagsOfTheUser(t *testin
 			text += lines[random.IntN(len(lines))] + "\n"
 		}
 
-		once := parseFlags([]byte(text)).withBlock(block).text()
-		f := parseFlags(once)
+		once := w.flagsOf(text).withBlock(block).text()
+		f := w.flagsOf(string(once))
 		isKept := strings.Contains(text, "skip-smart") == (f.values("--pve.skip-smart") != nil)
 		if string(f.withBlock(block).text()) != string(once) || !isKept || !slices.Equal(f.values(flagListen), []string{":2"}) {
 			t.Fatalf("from\n%s\ncame\n%s", text, once)
 		}
 	}
+}
+
+// appendFlags adds lines at the end of the flags of the first instance.
+func (w *world) appendFlags(lines string) {
+	w.write("/etc/quorate/pve/flags", w.read("/etc/quorate/pve/flags")+lines, 0o600)
+}
+
+func TestAnIncludedFileOfFlagsStaysAndCounts(t *testing.T) {
+	w := newWorld(t)
+	w.installByHand()
+	w.write("/etc/quorate/common", "--pve.url="+w.host(3)+"\n", 0o644)
+	w.appendFlags("@/etc/quorate/common\n")
+
+	if plan := w.connect(w.host(1)); strings.Contains(plan, "+ --pve.url") || strings.Contains(plan, "@/etc") {
+		t.Errorf("the plan is:\n%s", plan)
+	}
+	wantText(t, w.read("/etc/quorate/pve/flags"), "\n@/etc/quorate/common\n")
+	w.wantWorking("pve", 3)
+}
+
+func TestAnIncludedFlagThatTheCommandSetsIsRefused(t *testing.T) {
+	w := newWorld(t)
+	w.installByHand()
+	w.write("/etc/quorate/common", "--pve.skip-smart\n--web.listen-address=:1\n", 0o644)
+	w.appendFlags("@/etc/quorate/common\n")
+
+	connect := func() error {
+		_, err := w.try(w.newRun(w.host(1)), (*Run).Connect)
+		return err
+	}
+	advice.Follow(t, "move that flag into", connect, func(r advice.Reason) {
+		r.Names("--web.listen-address")
+		w.write("/etc/quorate/common", "--pve.skip-smart\n", 0o644)
+		w.appendFlags("--web.listen-address=:1\n")
+	})
+}
+
+func TestAMistakeInTheFlagsStopsASetupAndNoRemoval(t *testing.T) {
+	w := newWorld(t)
+	empty := w.files("/")
+	w.connect(w.host(1))
+	w.write("/etc/quorate/pve/flags", "# mine\n--pve.skip-smrt\n"+w.read("/etc/quorate/pve/flags"), 0o600)
+	files := w.files("/")
+
+	_, err := w.try(w.newRun(""), (*Run).Connect)
+	wantText(t, fmt.Sprint(err), "/etc/quorate/pve/flags:2: ", "--pve.skip-smart")
+	wantSameFiles(t, w.files("/"), files)
+
+	w.remove("")
+	wantSameFiles(t, w.files("/"), empty)
 }

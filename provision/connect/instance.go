@@ -36,6 +36,8 @@ type instance struct {
 	flags  flagsFile
 	token  string // ID=SECRET, or "" if it has none
 	ca     []byte // nil if it trusts the CAs of the system
+
+	mistake error // in its flags, of which only those before the mistake are known
 }
 
 func (i instance) dir() string             { return instancesDir + "/" + i.name }
@@ -108,7 +110,7 @@ func (r *Run) readInstances() ([]instance, error) {
 		if err != nil {
 			return nil, err
 		}
-		if i.record == nil && i.token == "" {
+		if i.record == nil && i.token == "" && i.mistake == nil {
 			r.Machine.Log.Debug("the directory is no instance, because it has no token", "dir", i.dir())
 			continue
 		}
@@ -134,7 +136,7 @@ func (r *Run) readInstance(name string) (instance, error) {
 	if err != nil {
 		return i, err
 	}
-	i.flags = parseFlags(flags)
+	i.flags, i.mistake = r.readFlags(i, flags)
 	if i.ca, err = r.readFileOfFlag(i, flagCA); err != nil {
 		return i, err
 	}
@@ -150,13 +152,18 @@ func (r *Run) readInstance(name string) (instance, error) {
 // readFileOfFlag returns the content of the file that a flag of an instance names, or nil.
 func (r *Run) readFileOfFlag(i instance, flag string) ([]byte, error) {
 	file := i.flags.value(flag)
-	switch {
-	case file == "":
+	if file == "" {
 		return nil, nil
-	case path.IsAbs(file):
-		return r.Machine.Read(file)
 	}
-	return r.Machine.Read(i.file(file))
+	return r.Machine.Read(i.resolve(file))
+}
+
+// resolve returns the path of a file that the flags of the instance name.
+func (i instance) resolve(name string) string {
+	if path.IsAbs(name) {
+		return name
+	}
+	return i.file(name)
 }
 
 // readBefore returns the present state of an instance that has no record yet.

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/cli"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -36,8 +37,9 @@ type Request struct {
 type Run struct {
 	Request
 	Machine   *machine.Machine
-	Program   string // the path of the running program
-	FirstPort int    // of the first instance
+	Program   string      // the path of the running program
+	Commands  cli.Program // its commands and flags, for the files of flags
+	FirstPort int         // of the first instance
 
 	// LogIn prepares the SSH connection to a node, whose API it reaches with pvesh. The Run closes it.
 	LogIn func(ctx context.Context, node string) (*nodes.Fleet, error)

@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/cli"
 	"github.com/quorate/quorate/provision/connect/machine"
 )
 
@@ -153,7 +154,7 @@ func (w *world) runUnit(verb, unit string) error {
 
 	i := instance{name: strings.TrimPrefix(unit, "quorate@")}
 	w.loaded[unit] = w.files(i.dir())
-	flags := parseFlags([]byte(w.read(i.file(flagsName))))
+	flags := w.flagsOf(w.read(i.file(flagsName)))
 	if flags.value(flagWebConfig) == "" {
 		return nil
 	}
@@ -195,11 +196,27 @@ func (w *world) logIn(_ context.Context, node string) (*nodes.Fleet, error) {
 	})
 }
 
+// serveProgram has the flags of `quorate serve` that the tests use.
+func serveProgram() cli.Program {
+	serve := &cli.Command{Path: "quorate serve", Flags: []cli.Flag{{Name: "pve.skip-smart"}}}
+	for _, name := range append(exclusiveFlags(), flagURL, flagFingerprint, flagPrometheus) {
+		serve.Flags = append(serve.Flags, cli.Flag{Name: name[2:], Value: "VALUE", Repeated: true, Check: func(string) error { return nil }})
+	}
+	return cli.Program{Root: &cli.Command{Path: "quorate", Commands: []*cli.Command{serve}}}
+}
+
+func (w *world) flagsOf(text string) flagsFile {
+	w.t.Helper()
+	f, err := w.newRun("").readFlags(instance{name: firstInstance}, []byte(text))
+	must(w.t, err)
+	return f
+}
+
 // newRun returns a run with --yes.
 func (w *world) newRun(node string) *Run {
 	return &Run{
 		Request: Request{Node: node, Prometheus: "http://127.0.0.1:1"},
-		Machine: w.Machine, Program: w.program, FirstPort: w.port, LogIn: w.logIn, Redact: &ui.Redactor{}, Err: io.Discard,
+		Machine: w.Machine, Program: w.program, Commands: serveProgram(), FirstPort: w.port, LogIn: w.logIn, Redact: &ui.Redactor{}, Err: io.Discard,
 		LookupHost: func(_ context.Context, host string) ([]string, error) {
 			return nil, &net.DNSError{Name: host, IsNotFound: true}
 		},
