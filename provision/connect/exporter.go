@@ -9,9 +9,11 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/examples"
 	"github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
@@ -139,15 +141,27 @@ func (r *Run) noteOtherPrograms(t *target) (notes []engine.Change, _ error) {
 	return notes, nil
 }
 
-// dropInFile returns the settings that the unit needs for the page. As a drop-in, they also apply to a user's own copy of the unit.
+const dropInHead = "# Written by `quorate connect`, which overwrites your changes.\n"
+
+// dropInFile returns the settings of the unit. As a drop-in, they also apply to a user's own copy of the unit.
 func (t *target) dropInFile() machine.File {
-	text := "# Written by `quorate connect`, which overwrites your changes.\n" + t.programLine() + "[Service]\n"
-	for _, name := range []string{secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets, watchName} {
-		text += "LoadCredential=" + name + ":" + t.file(name) + "\n"
-	}
-	text += "Environment=" + exporter.AlertsVariable + "=" + t.file(alertsName) + "\n"
+	text := dropInHead + t.programLine() + "[Service]\nEnvironment=" + exporter.AlertsVariable + "=" + t.file(alertsName) + "\n"
 	text += "Environment=" + exporter.WatchVariable + "=" + watchName + "\n"
 	return machine.File{Path: t.dropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{t.unit()}}
+}
+
+// credentialsFile returns the drop-in with all files that systemd copies for the service, also those that the unit names already.
+func (t *target) credentialsFile() machine.File {
+	names := []string{flagsName, tokenName, secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets, watchName}
+	if t.api.ca != nil {
+		names = append(names, caName)
+	}
+
+	text := dropInHead + "[Service]\n"
+	for _, name := range names {
+		text += "LoadCredential=" + name + ":" + t.file(name) + "\n"
+	}
+	return machine.File{Path: t.credentialsDropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{t.unit()}}
 }
 
 // flagsBlock returns the flags that the command writes. prometheus is the URL from which the page reads its history, or "".
@@ -181,7 +195,8 @@ func (r *Run) exporterStep(t *target) engine.Step {
 			alerts.Text = "write examples of own limits and exceptions to " + alerts.Path
 			files = append(files, alerts)
 		}
-		files = append(append(files, t.page.files(t.instance)...), t.watchFile(), t.dropInFile(), t.privateFile(flagsName, t.wantFlags.text()))
+		files = append(files, t.page.files(t.instance)...)
+		files = append(files, t.watchFile(), t.credentialsFile(), t.dropInFile(), t.privateFile(flagsName, t.wantFlags.text()))
 		writes, err := r.Machine.PlanFiles(files...)
 		if err != nil {
 			return nil, err
@@ -196,8 +211,30 @@ func (r *Run) exporterStep(t *target) engine.Step {
 		}
 
 		service, err := r.Machine.PlanService(ctx, t.unit(), "restart", isOutdated)
+		if r.isInLXC() {
+			adviseNesting(service)
+		}
 		return slices.Concat(changes, writes, service), err
 	}}
+}
+
+func (r *Run) isInLXC() bool {
+	manager, _ := r.Machine.Read("/run/systemd/container") // it only selects an advice
+	return strings.TrimSpace(string(manager)) == "lxc"
+}
+
+// adviseNesting adds to the errors of some changes of a service their usual cause in a container: without nesting, AppArmor forbids the
+// mounts with which systemd isolates a service.
+func adviseNesting(changes []engine.Change) {
+	for i, c := range changes {
+		changes[i].Do = func(ctx context.Context, report operation.Reporter) error {
+			if err := c.Do(ctx, report); err != nil {
+				return fmt.Errorf("%w\nIn an LXC container, the service needs nesting. If that is off, turn it on under Options > Features "+
+					"of the container, and reboot it", err)
+			}
+			return nil
+		}
+	}
 }
 
 // isTokenPending reports whether the step before this one has yet to write a token.

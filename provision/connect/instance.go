@@ -48,6 +48,9 @@ func (i instance) dropIn() string {
 }
 func (i instance) recordFile() string { return machine.StateDir + "/instance-" + i.name + ".json" }
 
+// credentialsDropIn must sort after zzz-lxc-service.conf, with which the images of linuxcontainers.org empty LoadCredential= for all services.
+func (i instance) credentialsDropIn() string { return path.Dir(i.dropIn()) + "/zzzz-connect.conf" }
+
 // proofMark is set from before the first change of a run until its test message is sent.
 func (i instance) proofMark() string { return "proof-" + i.name }
 

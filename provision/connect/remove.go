@@ -156,6 +156,7 @@ func (r *Run) planOldFiles(i instance) (changes []engine.Change, _ error) {
 	if string(alerts) == exampleAlerts {
 		changes = append(changes, r.Machine.PlanRemoval(i.file(alertsName), i.unit())...)
 	}
+	changes = append(changes, r.Machine.PlanRemoval(i.credentialsDropIn(), i.unit())...)
 	return append(changes, r.Machine.PlanRemoval(i.dropIn(), i.unit())...), err
 }
 

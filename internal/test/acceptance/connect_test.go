@@ -224,6 +224,13 @@ setpriv --reuid=nobody --regid=nogroup --clear-groups grep -rIhs '' `+configured
 	}
 }
 
+// hideCredentialsAsInLXC writes the setting that the images of linuxcontainers.org generate for all services.
+func (s *connectSite) hideCredentialsAsInLXC(t *testing.T) {
+	t.Helper()
+	s.sh(t, `mkdir -p /run/systemd/system/service.d
+printf '[Service]\nLoadCredential=\n' >/run/systemd/system/service.d/zzz-lxc-service.conf`)
+}
+
 func TestLabConnectOnANewDebian(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	for _, release := range []string{debian12, debian13} {
@@ -231,6 +238,9 @@ func TestLabConnectOnANewDebian(t *testing.T) {
 			t.Parallel()
 			s := newConnectSite(t, release)
 			s.watchPorts(t)
+			if release == debian13 {
+				s.hideCredentialsAsInLXC(t)
+			}
 
 			output := s.followREADME(t).text
 			s.wantNoSecretsInTheOpen(t, output)
