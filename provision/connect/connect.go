@@ -90,6 +90,7 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		return nil, nil, err
 	}
 	t.others = without(all, t.name)
+	t.flags = t.flags.withoutExampleURLs(t.nodeAt)
 	if err := t.checkFlags(); err != nil {
 		return nil, nil, err
 	}
@@ -275,6 +276,8 @@ func (i instance) port(byDefault int) int {
 	_, text, _ := net.SplitHostPort(i.flags.value(flagListen))
 	port, err := strconv.Atoi(text)
 	switch {
+	case i.record != nil && i.flags.value(flagWebConfig) == "": // the first run has stopped before it wrote the flags
+		return i.record.Port
 	case err == nil:
 		return port
 	case i.record != nil:

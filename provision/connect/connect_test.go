@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/examples"
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -337,12 +339,39 @@ func TestAnInstallationByHandIsTakenOverAndGivenBack(t *testing.T) {
 	}
 }
 
-func TestTheFilesOfAnAbandonedMakeInstallAreNoCluster(t *testing.T) {
-	w := newWorld(t)
-	w.write("/etc/quorate/pve/flags", "--pve.url=https://127.0.0.1:1\n--pve.token-file=token\n--web.listen-address=localhost:9921\n", 0o600)
+// makeInstall writes the examples that `make install` leaves.
+func (w *world) makeInstall() {
+	flags, err := fs.ReadFile(examples.Services(), "systemd/flags")
+	must(w.t, err)
+	w.write("/etc/quorate/pve/flags", string(flags), 0o600)
 	w.write("/etc/quorate/pve/token", "monitor@pve!quorate=SECRET\n", 0o600)
-	w.connect(w.host(1))
-	w.wantWorking("pve", 3)
+}
+
+func TestTheExamplesOfMakeInstallAreNoChoiceOfTheUser(t *testing.T) {
+	for name, before := range map[string]func(*world){
+		"a first run": func(*world) {},
+		"a first run that stopped at the token": func(w *world) {
+			defer w.clusters[0].Inject(pvesim.Rule{Method: "POST", Path: "/access/users", Status: 403})()
+			if _, err := w.try(w.newRun(w.host(1)), (*Run).Connect); err == nil || !w.Exists(machine.StateDir+"/instance-pve.json") {
+				w.t.Fatalf("the run has not stopped after its first change: %v", err)
+			}
+		},
+		"a run that has kept the examples": func(w *world) {
+			example := w.flagsOf(w.read("/etc/quorate/pve/flags"))
+			w.connect(w.host(1))
+			w.write("/etc/quorate/pve/flags", string(example.withBlock(w.flagsOf(w.read("/etc/quorate/pve/flags")).block).text()), 0o600)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.makeInstall()
+			before(w)
+
+			wantText(t, w.connect(w.host(1)), fmt.Sprintf("Status page: https://127.0.0.1:%d/\n", w.port))
+			w.wantWorking("pve", 3)
+			wantText(t, w.connect(""), "Nothing to change.")
+		})
+	}
 }
 
 func TestAnotherClusterGetsItsOwnInstance(t *testing.T) {

@@ -80,6 +80,33 @@ func (r *Run) readFlags(i instance, data []byte) (f flagsFile, _ error) {
 	return f, err
 }
 
+// withoutExampleURLs moves the URLs of the example that `make install` writes into the block, so that a run replaces them by those that it
+// finds. They stay if the user has edited them, or if a node has answered at each, according to nodeAt.
+func (f flagsFile) withoutExampleURLs(nodeAt map[string]string) flagsFile {
+	example := []string{
+		"# A URL for each node, with its host name or its IP address. Do not use a load balancer.",
+		"--pve.url=https://pve1:8006",
+		"--pve.url=https://pve2:8006",
+		"--pve.url=https://pve3:8006",
+	}
+	start := slices.IndexFunc(f.own, func(l flagLine) bool { return l.text == example[0] })
+	end := min(start+len(example), len(f.own))
+	if start < 0 || !slices.EqualFunc(f.own[start:end], example, func(l flagLine, text string) bool { return l.text == text }) {
+		return f
+	}
+	urls := f.own[start+1 : end]
+	if !slices.ContainsFunc(urls, func(l flagLine) bool { return nodeAt[l.value] == "" }) {
+		return f
+	}
+
+	next := flagsFile{own: slices.Concat(f.own[:start], f.own[end:]), block: slices.Clone(f.block)}
+	for _, l := range urls {
+		l.node = hostOf(l.value) // a node with this name keeps the URL while it is off
+		next.block = append(next.block, l)
+	}
+	return next
+}
+
 func valuesOf(lines []flagLine, name string) (values []string) {
 	for _, l := range lines {
 		if l.name == name {

@@ -92,3 +92,20 @@ func TestAMistakeInTheFlagsStopsASetupAndNoRemoval(t *testing.T) {
 	w.remove("")
 	wantSameFiles(t, w.files("/"), empty)
 }
+
+func TestTheURLsOfTheExampleStayIfTheyWorkOrWereEdited(t *testing.T) {
+	w := newWorld(t)
+	w.makeInstall()
+	text := w.read("/etc/quorate/pve/flags")
+	ownURLs := func(text string, nodeAt map[string]string) int {
+		return len(valuesOf(w.flagsOf(text).withoutExampleURLs(nodeAt).own, flagURL))
+	}
+
+	nodeAt := map[string]string{"https://pve1:8006": "pve1", "https://pve2:8006": "pve2"}
+	unedited := ownURLs(text, nodeAt)
+	edited := ownURLs(strings.Replace(text, "pve3", "mine", 1), nodeAt)
+	nodeAt["https://pve3:8006"] = "pve3"
+	if working := ownURLs(text, nodeAt); unedited != 0 || edited != 3 || working != 3 {
+		t.Errorf("the user has %d URLs of the example, %d of an edited one, and %d of one that works", unedited, edited, working)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"io"
 	"io/fs"
 	"log"
@@ -32,6 +33,14 @@ import (
 )
 
 const rootPassword = "root-password-of-the-test"
+
+// The examples have host names, for which no test may ask the name server of this machine.
+func TestMain(m *testing.M) {
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("the tests have no name server")
+	}}
+	m.Run()
+}
 
 // A world is a simulated machine, and the clusters that it reaches. Its Prometheus runs elsewhere.
 type world struct {
