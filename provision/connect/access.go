@@ -53,23 +53,30 @@ func (r *Run) logIn(ctx context.Context, node string) (pve.API, error) {
 
 // explainLogin returns the error for a login, or a first read over SSH, that has failed.
 func explainLogin(node string, err error) error {
-	const withoutSSH = "; without SSH, use --ask-token"
 	if refused, is := errors.AsType[*nodes.LoginError](err); is {
-		text := fmt.Sprintf("cannot log in to %s over SSH as root: %v: check the password or your SSH key", node, refused.Err)
-		return &accessError{text + withoutSSH, err}
+		return &accessError{fmt.Sprintf("cannot log in to %s over SSH as root: %v: check the password or your SSH key", node, refused.Err), err}
 	}
 	if unknown, is := errors.AsType[*nodes.UnknownHostsError](err); is {
-		text := "the SSH host key is not known, and there is no terminal to ask. Check it, and add --accept-new-host-keys:\n"
-		return &accessError{text + nodes.KeyTable(unknown.Keys), err}
+		return &accessError{"the SSH host key is not known, and there is no terminal to ask. Check it, and add --accept-new-host-keys:\n" +
+			nodes.KeyTable(unknown.Keys), err}
 	}
 
 	_, isLost := errors.AsType[*nodes.LostError](err)
 	_, hasFailed := errors.AsType[*nodes.CommandError](err)
 	switch {
 	case isLost:
-		return &accessError{err.Error() + ": check the name, and that the node is on" + withoutSSH, err}
+		return &accessError{err.Error() + ": check the name, and that the node is on", err}
 	case hasFailed, errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s is no node of Proxmox VE, or pve-cluster does not run there: %w", node, err)
+	}
+	return err
+}
+
+// suggestToken adds to the error of a login the other way of a setup. A removal takes no token.
+func suggestToken(err error) error {
+	_, isRefused := errors.AsType[*nodes.LoginError](err)
+	if _, isLost := errors.AsType[*nodes.LostError](err); isRefused || isLost {
+		return fmt.Errorf("%w; without SSH, use --ask-token", err)
 	}
 	return err
 }

@@ -161,7 +161,7 @@ func (r *Run) reach(ctx context.Context, t *target, all []instance) (err error) 
 	}
 	if api == nil {
 		if api, err = r.logIn(ctx, node); err != nil {
-			return err
+			return suggestToken(err)
 		}
 	}
 
@@ -180,7 +180,7 @@ func (r *Run) reach(ctx context.Context, t *target, all []instance) (err error) 
 		}
 	}
 	if t.wantToken == "" && !t.cluster.members.Serves() {
-		return errors.New("the cluster has no quorum, so it cannot create a token: try again when it has")
+		return errors.New(t.cluster.members.Node + " has no quorum, so it cannot create a token: name another node, or try again when it has")
 	}
 
 	if known == nil {

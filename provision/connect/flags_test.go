@@ -67,11 +67,7 @@ func TestAnIncludedFlagThatTheCommandSetsIsRefused(t *testing.T) {
 	w.write("/etc/quorate/common", "--pve.skip-smart\n--web.listen-address=:1\n", 0o644)
 	w.appendFlags("@/etc/quorate/common\n")
 
-	connect := func() error {
-		_, err := w.try(w.newRun(w.host(1)), (*Run).Connect)
-		return err
-	}
-	advice.Follow(t, "move that flag into", connect, func(r advice.Reason) {
+	advice.Follow(t, "move that flag into", w.attempt(w.newRun(w.host(1)), (*Run).Connect), func(r advice.Reason) {
 		r.Names("--web.listen-address")
 		w.write("/etc/quorate/common", "--pve.skip-smart\n", 0o644)
 		w.appendFlags("--web.listen-address=:1\n")

@@ -3,6 +3,7 @@ package connect
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path"
 	"slices"
@@ -81,8 +82,8 @@ func (r *Run) tokenRemoval(ctx context.Context, i instance) (engine.Step, error)
 		step.Plan = r.tokenEnv(i, rec, members.Name).Plan(setup.PlanMachineTokenRemoval)
 		return step, nil
 	}
-	if _, isRefused := errors.AsType[*nodes.LoginError](err); isRefused && r.Confirm != nil { // the user can type the password again
-		return step, err
+	if _, isRefused := errors.AsType[*nodes.LoginError](err); isRefused && r.Confirm != nil { // the user may find the password
+		return step, fmt.Errorf("%w; to keep the token in the cluster, add --yes", err)
 	}
 
 	note := machine.Note("token", "the API token stays: on a node, run `pveum user token remove "+tokenUser+" "+rec.TokenName+"`")

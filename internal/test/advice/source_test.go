@@ -62,6 +62,7 @@ func readSource(t *testing.T) *source {
 				s.addProduct(file)
 				s.addPlainErrors(file)
 				s.addChecks(file)
+				s.addConnect(file)
 			}
 			return err
 		})
