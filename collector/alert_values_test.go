@@ -17,8 +17,8 @@ func faultsOf(t *testing.T, scrape *Metrics, settings map[string]normal.Alert, a
 	NewAlertScrape(time.Unix(1e9, 0), f, normal.Settings{Alerts: settings}, &Owners{}).AddTo(&forCore, f)
 
 	found := map[string]bool{}
-	for s := range forCore.families.Each(alertValue.Name) {
-		if s.Label("alert") == alert {
+	for s, v := range forCore.families.Each(alertValue.Name) {
+		if s.Label("alert") == alert && v != excusedValue {
 			found[s.Label(label)] = true
 		}
 	}
