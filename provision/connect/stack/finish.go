@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/prom"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -69,7 +70,8 @@ func (s *Stack) prove(ctx context.Context, isChanged bool, show func(string)) (s
 		return scrapes, nil
 	}
 
-	proof, err := promcheck.Run(ctx, p, s.want.NeedsTest, show)
+	request := promcheck.Request{TestAlert: s.want.NeedsTest, TestCluster: s.settings.Cluster, Integrations: s.integrationNames(), Show: show}
+	proof, err := promcheck.Prove(ctx, p, request)
 	if err != nil {
 		return "", err
 	}
@@ -155,42 +157,44 @@ func (s *Stack) testedKinds() []string {
 	return kindsOf(slices.DeleteFunc(s.addresses(), func(a notify.Address) bool { return !getsTest(a) }))
 }
 
-// describe returns the lines about the targets, the test message and the problems of a report.
-func (s *Stack) describe(report check.Report) (text string, isProven bool) {
-	getsNoTest := func(a notify.Address) bool { return a.IsHeartbeat() || a.For == pager.DayReceiver }
-	kinds := kindsOf(slices.DeleteFunc(s.addresses(), getsNoTest))
+// integrationNames names ntfy, to which Alertmanager sends with its integration for Discord.
+func (s *Stack) integrationNames() map[string]string {
+	if kinds := s.testedKinds(); slices.Contains(kinds, "ntfy") && !slices.Contains(kinds, "discord") {
+		return map[string]string{"discord": "ntfy"}
+	}
+	return nil
+}
 
-	var passed, problems []check.Item
-	isProven = true
-	for _, item := range report.Items {
-		// Alertmanager sends to ntfy with its integration for Discord, and the checks know only that name.
-		if slices.Contains(kinds, "ntfy") && !slices.Contains(kinds, "discord") {
-			item.Found = strings.ReplaceAll(item.Found, "discord", "ntfy")
+// describe returns the lines about the targets, the test message and the problems of a proof.
+func (s *Stack) describe(proof promcheck.Proof) (text string, isProven bool) {
+	text = "Prometheus: " + human.Count(proof.TargetsUp, "target") + " up.\n"
+	for _, test := range proof.SentTests {
+		if kinds := s.testedKinds(); kinds != nil {
+			test.Found = "sent by " + strings.Join(kinds, ", ") + ". Check that it has arrived"
 		}
-		if item.State == check.OK {
-			passed = append(passed, item)
-		}
-
-		switch {
-		case item.State == check.OK && item.Name == "targets":
-			text += "Prometheus: " + plaintext.Line(item.Found) + ".\n"
-		case item.State == check.OK && item.Name == "test alert" && kinds != nil:
-			text += "Test message: sent by " + strings.Join(kinds, ", ") + ". Check that it has arrived.\n"
-		case item.State == check.OK && item.Name == "test alert":
-			text += "Test message: " + plaintext.Line(item.Found) + ".\n"
-		case item.Name == promcheck.RefusalsItem:
-			text += plaintext.Line(item.Found+". So "+item.Repair) + ".\n"
-		case item.State == check.Warning:
-			problems = append(problems, item)
-		case item.State == check.Failed, item.State == check.Unknown:
-			problems = append(problems, item)
-			isUnreadable := item.State == check.Unknown && item.Name == "Alertmanager" && s.alertmanager.owner == elsewhere // as with a login
-			isProven = isProven && isUnreadable
-		}
+		text += "Test message: " + plaintext.Line(test.Found) + ".\n"
+	}
+	for _, doubt := range proof.Doubts {
+		text += plaintext.Line(doubt.Found+". So "+doubt.Repair) + ".\n"
 	}
 
+	var passed, problems []check.Item
+	faults := 0
+	for _, item := range proof.Items {
+		switch item.State {
+		case check.OK:
+			passed = append(passed, item)
+		case check.Warning:
+			problems = append(problems, item)
+		case check.Failed, check.Unknown:
+			problems = append(problems, item)
+			faults++
+		}
+	}
+	isProven = faults == 0 || s.alertmanager.owner == elsewhere && faults == proof.UnreadAlertmanagers // as with a login
+
 	if problems != nil {
-		text += check.Overview([]check.Report{{Machine: report.Machine, Items: append(passed, problems...)}}, false)
+		text += check.Overview([]check.Report{{Machine: proof.Machine, Items: append(passed, problems...)}}, false)
 	}
 	if !isProven && s.alertmanager.unit != "" {
 		text += "`journalctl -e -u " + s.alertmanager.unit + "` shows the log of Alertmanager.\n"

@@ -29,8 +29,11 @@ type deliveryCheck struct {
 	isCore              bool             // Prometheus has only the core alerts
 	usesBundle          bool
 	testAlert           bool
+	testCluster         string
 	testDescription     string
 	show                func(line string)
+	names               map[string]string // of integrations, for people
+	unread              *int              // counts the Alertmanagers whose state is unknown; can be nil
 }
 
 // checkAlertmanagers checks each Alertmanager to which Prometheus sends alerts. If the user has named one in p.Alertmanager, it reads
@@ -89,8 +92,13 @@ func (d deliveryCheck) checkAlertmanager(ctx context.Context, p prom.Client, mus
 	if err == nil {
 		config, err = parseRouting([]byte(status.Config.Original))
 	}
+	config.names = d.names
+	isDown := mustListen && errors.Is(err, syscall.ECONNREFUSED)
+	if err != nil && !isDown && d.unread != nil {
+		*d.unread++
+	}
 	switch {
-	case mustListen && errors.Is(err, syscall.ECONNREFUSED):
+	case isDown:
 		return []check.Item{failed(alertmanagerItem, address+" refuses the connection",
 			"start Alertmanager, or correct its address in prometheus.yml; if it has another address from here, use --alertmanager URL")}
 	case errors.Is(err, fs.ErrPermission):

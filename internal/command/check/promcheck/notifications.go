@@ -1,6 +1,7 @@
 package promcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,15 +40,15 @@ func (c routing) checkNotifications(ctx context.Context, p prom.Client, samples 
 				"correct the address, password or template that "+c.alertmanagerLog()+" names; then reload it, and send a test alert"))
 		case failures[kind] > attempts[kind]/2 && slices.Contains(tested, kind):
 			// The failures are older than a repair, or they are those of another receiver.
-			found := fmt.Sprintf("the test alert was sent by %s; %.0f other attempts have failed since Alertmanager started", kind, failures[kind])
+			found := fmt.Sprintf("the test alert was sent by %s; %.0f other attempts have failed since Alertmanager started", c.named(kind), failures[kind])
 			items = append(items, warning(name, found, "none, unless the log of Alertmanager has new errors; a restart resets these counters"))
 		case failures[kind] > attempts[kind]/2:
 			items = append(items, unknown(name, "most attempts to send by "+c.counted(kind)+" have failed since Alertmanager started",
 				"correct what "+c.alertmanagerLog()+" names; then reload it, and add --test-alert; a restart resets these counters"))
 		case c.sendsHeartbeatBy(kind) && !slices.Contains(tested, kind):
-			items = append(items, untested(name, "the counters of "+kind+" include the heartbeat, so delivery is unknown", "add --test-alert"))
+			items = append(items, untested(name, "the counters of "+c.named(kind)+" include the heartbeat, so delivery is unknown", "add --test-alert"))
 		default:
-			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
+			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", c.named(kind), attempts[kind]-failures[kind], failures[kind]))
 		}
 	}
 
@@ -70,9 +71,18 @@ func (c routing) sendsHeartbeatBy(kind string) bool {
 // counted names what the counters of some integrations count, after the words "send by".
 func (c routing) counted(kinds ...string) string {
 	if slices.ContainsFunc(kinds, c.sendsHeartbeatBy) {
-		return list(kinds) + " (or to the heartbeat's URL)"
+		return c.named(kinds...) + " (or to the heartbeat's URL)"
 	}
-	return list(kinds)
+	return c.named(kinds...)
+}
+
+// named lists integrations by the names that people know.
+func (c routing) named(kinds ...string) string {
+	var names []string
+	for _, kind := range kinds {
+		names = append(names, cmp.Or(c.names[kind], kind))
+	}
+	return list(names)
 }
 
 // readCounters returns the attempts to send a message, and the failed ones, by integration.

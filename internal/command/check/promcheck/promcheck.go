@@ -34,7 +34,30 @@ const (
 // Run checks the Prometheus of p, and the Alertmanagers to which it sends alerts. If p names an Alertmanager, only that one is checked.
 // With testAlert, Run also sends an alert through the routes of Alertmanager. While it waits, it calls show with a line of progress.
 func Run(ctx context.Context, p prom.Client, testAlert bool, show func(line string)) (check.Report, error) {
-	report := check.Report{Machine: cmp.Or(prom.WithoutLogin(p.Prometheus), "Prometheus")}
+	proof, err := Prove(ctx, p, Request{TestAlert: testAlert, Show: show})
+	return proof.Report, err
+}
+
+// A Request has the arguments of Prove.
+type Request struct {
+	TestAlert    bool
+	TestCluster  string            // if set, only one cluster gets a test alert: this one, or else the first
+	Integrations map[string]string // the names to show for integrations that send to another service
+	Show         func(line string)
+}
+
+// A Proof is a report, with the results by which a program can decide.
+type Proof struct {
+	check.Report
+	TargetsUp           int
+	SentTests           []check.Item
+	Doubts              []check.Item // why a message that counts as sent may not have been accepted
+	UnreadAlertmanagers int          // each has one unknown item
+}
+
+// Prove is Run for a caller that summarizes the report.
+func Prove(ctx context.Context, p prom.Client, request Request) (report Proof, _ error) {
+	report.Machine = cmp.Or(prom.WithoutLogin(p.Prometheus), "Prometheus")
 	shipped, err := shippedRules()
 	if err != nil {
 		return report, err
@@ -43,23 +66,35 @@ func Run(ctx context.Context, p prom.Client, testAlert bool, show func(line stri
 	if err != nil {
 		return report, err
 	}
-	s, err := settledSnapshot(ctx, p, shipped, show)
+	s, err := settledSnapshot(ctx, p, shipped, request.Show)
 	if err != nil {
 		report.Items = []check.Item{unreadable("Prometheus", err)}
 		return report, nil
 	}
 	delivery := deliveryCheck{
-		example:    example,
-		alerts:     alertLabels(shipped),
-		sender:     s.sender(),
-		lacksRules: len(s.rules) == 0,
-		isCore:     s.core != nil,
-		usesBundle: s.usesBundle(),
-		testAlert:  testAlert,
-		show:       show,
+		example:     example,
+		alerts:      alertLabels(shipped),
+		sender:      s.sender(),
+		lacksRules:  len(s.rules) == 0,
+		isCore:      s.core != nil,
+		usesBundle:  s.usesBundle(),
+		testAlert:   request.TestAlert,
+		testCluster: request.TestCluster,
+		names:       request.Integrations,
+		unread:      &report.UnreadAlertmanagers,
+		show:        request.Show,
 	}
+	report.TargetsUp = len(s.targetNames(func(t target) bool { return t.Health == v1.HealthGood }))
 	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkOverlap(ctx, p),
 		s.checkAlertmanagers(ctx, p, delivery))
+	for _, item := range report.Items {
+		switch {
+		case item.Name == testItem && item.State == check.OK:
+			report.SentTests = append(report.SentTests, item)
+		case item.Name == refusalsItem && request.TestAlert:
+			report.Doubts = append(report.Doubts, item)
+		}
+	}
 	return report, nil
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 )
 
-// RefusalsItem is the name of the items which say that a message can be lost although Alertmanager counts it as sent.
-const RefusalsItem = "refusals"
+// refusalsItem is the name of the items which say that a message can be lost although Alertmanager counts it as sent.
+const refusalsItem = "refusals"
 
 // checkRefusals returns an item for each integration that has sent a message, but whose refusal this Alertmanager would not count.
 func (c routing) checkRefusals(metrics collector.MetricSet, samples []amroute.Labels) (items []check.Item) {
@@ -24,7 +24,7 @@ func (c routing) checkRefusals(metrics collector.MetricSet, samples []amroute.La
 		return attempts[kind] > failures[kind] && slices.ContainsFunc(c.entriesFor(kind, samples), is)
 	}
 	add := func(found, repair string) {
-		items = append(items, untested(RefusalsItem, found, "check that the test message arrives; "+repair))
+		items = append(items, untested(refusalsItem, found, "check that the test message arrives; "+repair))
 	}
 
 	if isOlderThan(metrics, 28) && hasSent("email", func(*yaml.Node) bool { return true }) {

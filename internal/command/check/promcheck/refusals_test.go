@@ -46,7 +46,7 @@ func TestAMessageThatCanBeRefusedUnseenIsNotTested(t *testing.T) {
 		{"0.25.0", "slack", "api_url: <secret>", ""},
 		{"0.25.0", "discord", "webhook_url: <secret>", ""},
 	} {
-		_, got, _ := strings.Cut(notificationsOf(t, c.version, c.kind, c.entry, 0), RefusalsItem+" untested ")
+		_, got, _ := strings.Cut(notificationsOf(t, c.version, c.kind, c.entry, 0), refusalsItem+" untested ")
 		if (got == "") != (c.want == "") || !regexp.MustCompile(c.want).MatchString(got) {
 			t.Errorf("%+v: got %q", c, got)
 		}

@@ -23,6 +23,7 @@ const mergeRepair = "run `quorate bundle alertmanager --write /etc/prometheus/al
 type routing struct {
 	root        *yaml.Node
 	route       *amroute.Route
+	names       map[string]string    // of integrations, for people
 	Inhibitions []amroute.Inhibition `yaml:"inhibit_rules"`
 	Receivers   []receiver
 }

@@ -41,10 +41,13 @@ func (s snapshot) testDescription() string {
 // sendTestAlerts sends a test alert for each cluster. It sends one at a time, because delivery shows only in Alertmanager's counters, and
 // those do not say which alert was sent. It also returns the integrations that have sent one.
 func (c routing) sendTestAlerts(ctx context.Context, p prom.Client, d deliveryCheck) (items []check.Item, sentBy []string) {
-	for _, sample := range d.samples {
-		if sample["alertname"] != testModel {
-			continue
-		}
+	models := slices.DeleteFunc(slices.Clone(d.samples), func(sample amroute.Labels) bool { return sample["alertname"] != testModel })
+	if d.testCluster != "" && len(models) > 1 {
+		i := max(0, slices.IndexFunc(models, func(sample amroute.Labels) bool { return sample["cluster"] == d.testCluster }))
+		models = models[i : i+1]
+	}
+
+	for _, sample := range models {
 		labels := maps.Clone(sample)
 		addStatusPage(ctx, p, labels)
 		labels["alertname"] = pager.TestAlert
@@ -118,7 +121,7 @@ func (c routing) sendTestAlert(ctx context.Context, p prom.Client, labels amrout
 	case err != nil:
 		return unknown(testItem, "the result cannot be read: "+err.Error(), runAgain)
 	}
-	return good(testItem, "routed to "+receivers+", and Alertmanager has sent by "+list(kinds)+"; check that the message has arrived, with a text")
+	return good(testItem, "routed to "+receivers+", and Alertmanager has sent by "+c.named(kinds...)+"; check that the message has arrived, with a text")
 }
 
 // A dueTime says when Alertmanager has sent a new alert on all its routes: after the delay first at the earliest, and after last at
