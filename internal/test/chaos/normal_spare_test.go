@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestASpareExcusesNoGuestThatShouldRun(t *testing.T) {
@@ -39,7 +39,7 @@ func TestASpareExcusesNoGuestThatShouldRun(t *testing.T) {
 				}}
 
 				b := coreAloneBundle(t)
-				b.plain.jobs[0].Name = rulegen.DefaultNames().NodeJob
+				b.plain.jobs[0].Name = metricname.DefaultNames().NodeJob
 				setup.play(t, b, w, func(r *restartRun) {
 					r.settings = settingsOf(t, file)
 					if e, hasToken := r.exporters.(*tokenExporter); hasToken {
