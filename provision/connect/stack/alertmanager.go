@@ -41,6 +41,9 @@ func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", svc.config, err)
 	}
+	if merged.Losses != nil {
+		return nil, refuseLosses(svc.config, merged.Losses)
+	}
 	if merged.IsSilent {
 		return nil, errNoAddress
 	}
@@ -125,6 +128,7 @@ func (s *Stack) mergeAlertmanager(old []byte) (*ammerge.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	choice.Sender = s.sender()
 	return ammerge.Merge(old, choice, s.m.Path(shareDir))
 }
 

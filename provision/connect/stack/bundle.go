@@ -93,6 +93,7 @@ func (s *Stack) mergeBundle(old []byte) (m bundle.MergedPrometheus, err error) {
 	}
 
 	f := s.prometheusFile(old)
+	f.HasOnlyTokens = len(m.Settings.Clusters) == len(s.want.Clusters)
 	if len(s.want.Clusters) == 0 {
 		f.Alertmanager = ""
 	}

@@ -97,6 +97,7 @@ func (s *Stack) prometheusFile(text []byte) bundle.PrometheusFile {
 		Dir:          s.m.Path(path.Dir(s.prometheus.config)),
 		Running:      s.running,
 		Alertmanager: s.alertmanager.address,
+		IsForConnect: true,
 	}
 	if s.want.BundleDir != "" {
 		f.BundleDir = s.m.Path(s.want.BundleDir)
