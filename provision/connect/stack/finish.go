@@ -58,6 +58,7 @@ func (s *Stack) prove(ctx context.Context, isChanged bool, show func(string)) (s
 	}
 
 	p := s.client(s.prometheus.url, "")
+	began := time.Now() // the exporter has its new files, and Prometheus has the clock of this machine
 	if err := s.awaitScrape(ctx, p, show); err != nil {
 		return "", fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, s.prometheus.unit)
 	}
@@ -71,6 +72,7 @@ func (s *Stack) prove(ctx context.Context, isChanged bool, show func(string)) (s
 	}
 
 	request := promcheck.Request{TestAlert: s.want.NeedsTest, TestCluster: s.settings.Cluster, Integrations: s.integrationNames(), Show: show}
+	request.ScrapedSince = began
 	proof, err := promcheck.Prove(ctx, p, request)
 	if err != nil {
 		return "", err

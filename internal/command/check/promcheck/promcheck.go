@@ -43,6 +43,7 @@ type Request struct {
 	TestAlert    bool
 	TestCluster  string            // if set, only one cluster gets a test alert: this one, or else the first
 	Integrations map[string]string // the names to show for integrations that send to another service
+	ScrapedSince time.Time         // each exporter with only a token must have a scrape after it; by default, after the start of the check
 	Show         func(line string)
 }
 
@@ -66,7 +67,7 @@ func Prove(ctx context.Context, p prom.Client, request Request) (report Proof, _
 	if err != nil {
 		return report, err
 	}
-	s, err := settledSnapshot(ctx, p, shipped, request.Show)
+	s, err := settledSnapshot(ctx, p, shipped, request.ScrapedSince, request.Show)
 	if err != nil {
 		report.Items = []check.Item{unreadable("Prometheus", err)}
 		return report, nil
@@ -158,7 +159,7 @@ func (s snapshot) hasRulesAndTargets() bool { return s.namesKnown && len(s.targe
 
 // settledSnapshot returns a snapshot in which the last reload of Prometheus has taken effect. Reaching the time limit is not an error:
 // it then returns the last snapshot, and the report shows what is still pending as unknown.
-func settledSnapshot(ctx context.Context, p prom.Client, shipped []rule, show func(string)) (s snapshot, err error) {
+func settledSnapshot(ctx context.Context, p prom.Client, shipped []rule, began time.Time, show func(string)) (s snapshot, err error) {
 	poll := wait.Poll{
 		What:  "Prometheus",
 		Limit: discoveryTime + maxInterval + 15*time.Second,
@@ -166,11 +167,10 @@ func settledSnapshot(ctx context.Context, p prom.Client, shipped []rule, show fu
 		Show:  show,
 	}
 	var readErr error
-	var began time.Time // on the clock of Prometheus
 	wasSettled := false
 	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		s, readErr = readSnapshot(ctx, p, shipped)
-		began = cmp.Or(began, s.now)
+		began = cmp.Or(began, s.now) // on the clock of Prometheus
 		pending := cmp.Or(s.pending(), s.pendingRemote(began))
 		isSettled := pending == ""
 
