@@ -143,6 +143,7 @@ func (a AlertScrape) objectOf(in alertInput, s Series) normal.Object {
 	o.Storage = s.Label("storage")
 	o.Pool = s.Label("pool")
 	o.Serial = s.Label("serial")
+	o.Service = s.Label("daemon")
 
 	host, _, _ := strings.Cut(s.Label("osd_host"), ".")
 	o.Node = cmp.Or(s.Label("node"), s.Label("storage_node"), s.Label("peer"), host)

@@ -19,9 +19,13 @@ var exemptionClause = lazyregexp.New(`unless on ?\([\w, ]+\) (?:label_replace\()
 func (c Config) withExemptions(rule alerts.Rule, names metricname.Names) string {
 	var matchers []string
 	for _, o := range slices.Concat(c.changeOf(rule.Alert).exempt, c.changeOf(inhibitsFor()[rule.Alert]).exempt) {
-		if o.Kind.LabelIn(rule.Alert) != "" { // an alert that only inhibits can lack the disk of its sender
+		if o.FitsAlert(rule.Alert) { // an alert that only inhibits can lack the disk of its sender
 			matchers = append(matchers, matchersOf(rule.Alert, o)...)
 		}
+	}
+	isOnNode := func(o normal.Selector) bool { return o.Node != "" }
+	if rule.Alert == "StorageUnavailable" && slices.ContainsFunc(c.changeOf(rule.Alert).exempt, isOnNode) {
+		matchers = append(matchers, exemptOnEachNode(matchers))
 	}
 	if followsFromShutdown(rule) {
 		for _, node := range c.spareNodes {
@@ -39,6 +43,13 @@ func (c Config) withExemptions(rule alerts.Rule, names metricname.Names) string 
 		expr += "\nunless " + names.Query(m)
 	}
 	return expr
+}
+
+// exemptOnEachNode matches the storages that only exempt nodes have lost. If several nodes lose a storage, its alert has no label node.
+func exemptOnEachNode(matchers []string) string {
+	const away = "quorate:storage_away"
+	notExempt := away + " unless " + strings.Join(matchers, " unless ")
+	return "on (cluster, storage) " + rulegen.MarkAsUsers(away+" unless on (cluster, storage) ("+notExempt+")")
 }
 
 // followsFromShutdown reports whether an alert only says that a node is off, or that its daemons and ports do not answer.

@@ -13,51 +13,44 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/rulegen"
-	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
 // maxObjects limits the exceptions of one alert, its overrides, and the spare nodes. Each object makes an expression of the full set longer.
 const maxObjects = 100
 
-const kindKeys = "guests, tags, resourcePools, nodes, storages, pools, disks"
+const kindKeys = "guests, tags, resourcePools, nodes, storages, pools, disks, services"
 
-var (
-	guestItem  = lazyregexp.New(`^([1-9][0-9]{2,8})(?:@([\w.-]+))?$`)
-	nodeItem   = lazyregexp.New(`^([a-zA-Z0-9][a-zA-Z0-9-]*)(?:@([\w.-]+))?$`)
-	tagItem    = lazyregexp.New(`^(\w[\w.+-]{0,99})(?:@([\w.-]+))?$`)
-	nameItem   = lazyregexp.New(`^([\w./][\w./:+ -]{0,99})(?:@([\w.-]+))?$`)
-	serialItem = lazyregexp.New(`^([^\pC@"'$\\]{1,100})(?:@([\w.-]+))?$`)
-)
-
-// splitItem returns the name and the cluster in an item of a list. expected describes such a list.
-func splitItem(kind normal.Kind, item string) (parts []string, expected string) {
+// expectedList describes a list of objects of one kind.
+func expectedList(kind normal.Kind) string {
 	switch kind {
 	case normal.Guests:
-		return guestItem.FindStringSubmatch(item), "a list of VMIDs, such as [100, 101@CLUSTER]"
+		return "a list of VMIDs, such as [100, 101@CLUSTER]"
 	case normal.Nodes:
-		return nodeItem.FindStringSubmatch(item), "a list of node names without a domain, such as [pve1, pve2@CLUSTER]"
+		return "a list of node names without a domain, such as [pve1, pve2@CLUSTER]"
 	case normal.Tags:
-		return tagItem.FindStringSubmatch(item), "a list of tags, such as [lab, test]"
+		return "a list of tags, such as [lab, test]"
 	case normal.Disks:
-		return serialItem.FindStringSubmatch(item), "a list of serial numbers, such as [S4EVNX0N123456]"
+		return "a list of serial numbers, such as [S4EVNX0N123456, S4EVNX0N654321 on pve1]"
+	case normal.ResourcePools:
+		return "a list of names, such as [one, other@CLUSTER]"
 	}
-	return nameItem.FindStringSubmatch(item), "a list of names, such as [one, other@CLUSTER]"
+	return "a list of names, such as [one, other on pve1, third@CLUSTER]"
 }
 
 // readList reads the list of objects of one kind behind key.
 func readList(kind normal.Kind, key, list *yaml.Node) (all []normal.Selector, err error) {
 	if list.Kind != yaml.SequenceNode {
-		_, expected := splitItem(kind, "")
-		return nil, errorAt(key.Line, "%s: expected %s", key.Value, expected)
+		return nil, errorAt(key.Line, "%s: expected %s", key.Value, expectedList(kind))
 	}
 
 	for _, item := range list.Content {
-		parts, expected := splitItem(kind, item.Value)
-		if parts == nil || yamlfile.IsNull(item) {
-			return nil, errorAt(item.Line, "%s: %.40q is not valid: expected %s", key.Value, item.Value, expected)
+		one, isValid := normal.ParseSelector(kind, item.Value)
+		if !isValid || yamlfile.IsNull(item) {
+			return nil, errorAt(item.Line, "%s: %.40q is not valid: expected %s", key.Value, item.Value, expectedList(kind))
 		}
-		all = append(all, normal.Selector{Kind: kind, Name: parts[1], Cluster: parts[2], Line: item.Line})
+		one.Line = item.Line
+		all = append(all, one)
 	}
 	return all, nil
 }
@@ -83,7 +76,7 @@ func (c *change) readExceptions(key, list *yaml.Node) error {
 
 // readOverrides reads the list overrides: of an alert.
 func (c *change) readOverrides(key, list *yaml.Node) error {
-	const example = "{guests: [205], threshold: 97}"
+	const example = "{guests: [205], threshold: 92}"
 	if list.Kind != yaml.SequenceNode {
 		return errorAt(key.Line, "overrides: expected a list, with lines such as - %s", example)
 	}
@@ -153,6 +146,9 @@ func (c Config) checkObjects() error {
 				return errorAt(o.Line, "%s has no label for a %s, so it cannot exempt one: remove %s:%s",
 					one.alert, o.Kind.Noun(), o.Kind, otherKinds(one.alert))
 			}
+			if !o.FitsAlert(one.alert) {
+				return errorAt(o.Line, "%s is not about one node: write %s without \"on %s\"", one.alert, o.Name, o.Node)
+			}
 		}
 	}
 	return nil
@@ -178,6 +174,10 @@ func matchersOf(alert string, o normal.Selector) (all []string) {
 		return []string{guestsMatcher(label, o)}
 	}
 
+	if o.Node != "" {
+		return []string{constantMatcher(o.Cluster, "node", o.Node, label, o.Name)}
+	}
+
 	values := []string{o.Name}
 	if label == "id" {
 		values = []string{pve.GuestIDOfKind(pve.KindVM, o.Name).Label(), pve.GuestIDOfKind(pve.KindContainer, o.Name).Label()}
@@ -188,11 +188,16 @@ func matchersOf(alert string, o normal.Selector) (all []string) {
 	return all
 }
 
-func constantMatcher(cluster, label, value string) string {
-	if cluster == "" {
-		return fmt.Sprintf("on (%s) %s", label, rulegen.ConstantSeries(label, value))
+// constantMatcher matches the series that have some labels. pairs has the name and the value of each.
+func constantMatcher(cluster string, pairs ...string) string {
+	if cluster != "" {
+		pairs = append([]string{"cluster", cluster}, pairs...)
 	}
-	return fmt.Sprintf("on (cluster, %s) %s", label, rulegen.ConstantSeries("cluster", cluster, label, value))
+	var names []string
+	for pair := range slices.Chunk(pairs, 2) {
+		names = append(names, pair[0])
+	}
+	return fmt.Sprintf("on (%s) %s", strings.Join(names, ", "), rulegen.ConstantSeries(pairs...))
 }
 
 // guestsMatcher matches the guests with a tag, or in a resource pool. While no exporter lists a guest, its last hour counts.

@@ -34,6 +34,7 @@ func ReadSettings(path string, text []byte) (normal.Settings, error) {
 	}
 	settings, err := c.Settings()
 	settings.Path = path
+	settings.Layout = layoutOf(text)
 	return settings, InFile(path, err)
 }
 

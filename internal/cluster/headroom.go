@@ -44,15 +44,18 @@ type ContainerDisk struct {
 }
 
 // IsFull reports whether the programs of the container have almost no space left.
+func (d ContainerDisk) IsFull() bool { return d.Used > d.FullAbove() }
+
+// FullAbove returns the used share above which the disk is full.
 //
 // Proxmox VE counts the blocks that ext4 reserves for the node's root as free, so the writes of a container fail at 93.1 % of 1 GiB, and
 // at 94.9 % of 100 GiB. ZFS has no such reserve. Only its file systems have the round size of their disk: ext4 subtracts its metadata.
-func (d ContainerDisk) IsFull() bool {
+func (d ContainerDisk) FullAbove() float64 {
 	const roundSize = 64 << 20
 	if d.Size%roundSize == 0 {
-		return d.Used > 0.98
+		return 0.98
 	}
-	return d.Used > 0.93
+	return 0.93
 }
 
 // hasCurrentValues reports whether the usage of a node and its guests is current. Proxmox VE repeats old values for five minutes.

@@ -34,7 +34,7 @@ func (s State) IsAboveLimit(code Code, o normal.Object, share float64) bool {
 //
 // Proxmox VE forgets the shutdown of a node, so it also counts if no exporter saw the node leave, or saw a guest run there.
 func (s State) IsOffAsSpare(node string) bool {
-	return s.Normal.IsSpare(node) && s.isOffOnPurpose(node)
+	return s.Normal.IsSpare(node) && s.IsOffOnPurpose(node)
 }
 
 // IsOffAsUsual reports whether a node is shut down, and the user wants no alert for that.
@@ -42,7 +42,8 @@ func (s State) IsOffAsUsual(node string) bool {
 	return s.IsOffAsSpare(node) || s.Excuses(NodeNotBack, normal.Object{Node: node}) && s.IsKnownOffline(node) && s.WasShutDown(node)
 }
 
-func (s State) isOffOnPurpose(node string) bool {
+// IsOffOnPurpose reports whether a node is off in the way that spareNodes excuses.
+func (s State) IsOffOnPurpose(node string) bool {
 	if !s.IsKnownOffline(node) || s.IsOnlyInCorosync(node) || s.LifeOf(node) == Alive {
 		return false
 	}
@@ -70,12 +71,17 @@ type Excuse struct {
 }
 
 // Sentence returns the excuse with its line.
-func (e Excuse) Sentence() string {
-	text := "line " + strconv.Itoa(e.Line) + ": " + e.Text
+func (e Excuse) Sentence() string { return e.Place() + ": " + e.Statement() }
+
+// Place returns the line of the excuse, for people.
+func (e Excuse) Place() string { return "line " + strconv.Itoa(e.Line) }
+
+// Statement returns the excuse without its line.
+func (e Excuse) Statement() string {
 	if e.MatchesNothing {
-		text += "; this matches nothing in the cluster"
+		return e.Text + "; this matches nothing in the cluster"
 	}
-	return text
+	return e.Text
 }
 
 // ListExcuses returns the statements of the alerts file that are in effect, in its order.
@@ -87,10 +93,25 @@ func (s State) ListExcuses() (all []Excuse) {
 
 	known := s.namesByKind()
 	for _, e := range entries {
-		names, areKnown := known[e.Object.Kind]
-		all = append(all, Excuse{Line: e.Line, Text: e.Text, MatchesNothing: areKnown && !names[e.Object.Key()]})
+		all = append(all, Excuse{Line: e.Line, Text: e.Text, MatchesNothing: s.matchesNothing(e, known)})
 	}
 	return all
+}
+
+// matchesNothing reports whether the cluster is known to lack the object of an entry. known is the result of namesByKind.
+func (s State) matchesNothing(e normal.Entry, known map[normal.Kind]map[string]bool) bool {
+	one := e.Object
+	if names, areKnown := known[one.Kind]; areKnown && !names[one.Key()] {
+		return true
+	}
+	if one.Node == "" {
+		return false
+	}
+
+	nodes, areKnown := known[normal.Nodes]
+	_, isAboutSpace := normal.LimitOf(e.Alert) // the space of a shared storage has no node
+	isShared := func(v Storage) bool { return one.Kind == normal.Storages && v.Name == one.Name && v.Shared }
+	return areKnown && !nodes[one.Node] || isAboutSpace && slices.ContainsFunc(s.Storages, isShared)
 }
 
 // namesByKind returns the names of the objects, for each kind of which the state has all. An exporter on a node has only the pools and
@@ -110,17 +131,17 @@ func (s State) namesByKind() map[normal.Kind]map[string]bool {
 	}
 
 	for _, v := range s.Storages {
-		objects = append(objects, normal.Object{Storage: v.Name})
+		objects = append(objects, normal.Object{Storage: v.Name, Node: v.Node})
 	}
 	if s.Storages != nil {
 		kinds = append(kinds, normal.Storages)
 	}
 
 	for _, d := range s.Disks {
-		objects = append(objects, normal.Object{Serial: d.Serial})
+		objects = append(objects, normal.Object{Serial: d.Serial, Node: d.Node})
 	}
 	for _, p := range s.LocalPools {
-		objects = append(objects, normal.Object{Pool: p.Name})
+		objects = append(objects, normal.Object{Pool: p.Name, Node: p.Node})
 	}
 	if s.Ceph.Runs() {
 		for _, p := range s.Ceph.Pools {

@@ -6,7 +6,9 @@
 #    threshold: 95                         # percent, for all storages
 #  ContainerDiskNearFull:
 #    overrides:
-#      - {guests: [205], threshold: 97}    # for some; the first match counts
+#      - {guests: [205], threshold: 92}    # for some; the first match counts
+#  ZFSPoolDegraded:
+#    except: {pools: [scratch on pve2]}    # without "on pve2": on all nodes
 #  StorageUnavailable:
 #    except: {storages: [nas-archive]}
 #  GuestNotBackedUp:

@@ -19,11 +19,17 @@ const (
 	Storages      Kind = "storages"
 	Pools         Kind = "pools" // of Ceph, ZFS, LVM thin or md
 	Disks         Kind = "disks" // by serial number
+	Services      Kind = "services"
 	Nodes         Kind = "nodes"
 )
 
 // Kinds returns all kinds, the most specific first.
-func Kinds() []Kind { return []Kind{Guests, Tags, ResourcePools, Storages, Pools, Disks, Nodes} }
+func Kinds() []Kind {
+	return []Kind{Guests, Tags, ResourcePools, Storages, Pools, Disks, Services, Nodes}
+}
+
+// CanBeOnNode reports whether an item of the kind can name the node of its object, as "rpool on pve2" does.
+func (k Kind) CanBeOnNode() bool { return k == Storages || k == Pools || k == Disks || k == Services }
 
 // Noun returns the word for one object of the kind.
 func (k Kind) Noun() string {
@@ -53,6 +59,8 @@ func (k Kind) LabelIn(alert string) string {
 		have, want = alertlabels.Object(alert), []string{"pool"}
 	case Disks:
 		have, want = alertlabels.Object(alert), []string{"serial"}
+	case Services:
+		have, want = alertlabels.Object(alert), []string{"daemon"}
 	}
 
 	for _, alternatives := range have {
@@ -81,6 +89,7 @@ type Object struct {
 	Storage      string
 	Pool         string
 	Serial       string
+	Service      string
 	Node         string // "" for a shared storage
 }
 
@@ -99,55 +108,10 @@ func (o Object) NameAs(k Kind) string {
 		return o.Pool
 	case Disks:
 		return o.Serial
+	case Services:
+		return o.Service
 	case Nodes:
 		return o.Node
 	}
 	return ""
-}
-
-// A Selector is one item of a list in the file.
-type Selector struct {
-	Kind    Kind
-	Name    string
-	Cluster string // "" for all clusters
-	Line    int
-}
-
-// Matches reports whether the selector names an object, whatever its cluster is. Proxmox VE ignores the case of tags by default.
-func (s Selector) Matches(o Object) bool {
-	if s.Kind != Tags {
-		return s.Name == o.NameAs(s.Kind)
-	}
-	for tag := range strings.SplitSeq(o.Tags, ";") {
-		if strings.EqualFold(tag, s.Name) {
-			return true
-		}
-	}
-	return false
-}
-
-// String returns the selector for a sentence, such as "guest 205".
-func (s Selector) String() string { return s.Kind.Noun() + " " + s.Name }
-
-// Key returns the name of the selector as KeysOf lists it.
-func (s Selector) Key() string {
-	if s.Kind == Tags {
-		return strings.ToLower(s.Name)
-	}
-	return s.Name
-}
-
-// KeysOf returns the Key of each selector of a kind that would match one of the objects.
-func KeysOf(kind Kind, objects []Object) map[string]bool {
-	keys := map[string]bool{}
-	for _, o := range objects {
-		if kind != Tags {
-			keys[o.NameAs(kind)] = true
-			continue
-		}
-		for tag := range strings.SplitSeq(strings.ToLower(o.Tags), ";") {
-			keys[tag] = true
-		}
-	}
-	return keys
 }

@@ -14,6 +14,7 @@ type Settings struct {
 	Alerts      map[string]Alert // by name; an alert of a subject that is switched off has an entry too
 	SubjectsOff []Subject
 	SpareNodes  []Selector
+	Layout      Layout
 
 	Path    string  // of the file, also if it does not exist; "" if the exporter has none
 	Mistake Mistake // of the current file; the other fields are then from the last good one

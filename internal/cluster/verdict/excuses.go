@@ -7,7 +7,8 @@ import (
 
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 )
 
 // withoutExcused removes the problems or risks that the user has declared normal. An effect that is worse than its excused cause stays.
@@ -52,48 +53,65 @@ func objectOf(s cluster.State, p cluster.Problem) normal.Object {
 	case normal.Pools.LabelIn(code) != "":
 		o.Pool, _, _ = strings.Cut(p.Object, " ") // the kind of an error can follow
 	case normal.Disks.LabelIn(code) != "":
-		o.Serial = p.Object
+		o.Serial = serialOf(s, p)
+	case normal.Services.LabelIn(code) != "":
+		o.Service = p.Object
 	}
 	return o
 }
 
-// maxGuestsInLines is the number of guests that NormalLines names. For more, a tag is better.
-const maxGuestsInLines = 30
-
-// NormalLines returns the lines of the alerts file that make a warning normal, or "" if the problem is no such warning.
-func NormalLines(s cluster.State, p cluster.Problem) string {
-	switch {
-	case p.Code == cluster.NodeDown && p.IsOfflineNode && s.WasShutDown(p.Subject) && !s.Normal.IsSpare(p.Subject):
-		return normal.Lines(string(cluster.NodeNotBack), normal.Object{Node: p.Subject}, 0)
-	case p.Severity != cluster.Warning, p.Code.Runbook() == "", p.IsEffect(), slices.Contains(normal.Causes(), string(p.Code)):
-		return ""
-	case p.Code == cluster.NodeAway, p.Code == cluster.CephHealthWarning: // for the second, see MuteCommand
-		return ""
+// serialOf returns the serial number of the disk that a problem is about. A disk without one has the name of its device as its object.
+func serialOf(s cluster.State, p cluster.Problem) string {
+	for _, d := range s.Disks {
+		if d.Node == p.Subject && (p.Object == d.Object() || p.Object == cluster.JoinObject(d.Object(), "io")) {
+			return d.Serial
+		}
 	}
-
-	o := objectOf(s, p)
-	if p.Code == cluster.QuorateSourceDown && (p.Object == normal.Source || o.Node == "") { // the lines would excuse all sources
-		return ""
-	}
-	var vmids []int
-	for _, named := range p.Guests[:min(len(p.Guests), maxGuestsInLines)] {
-		id, _ := pve.ParseGuestID(named.ID) // the verdict has made it
-		vmids = append(vmids, id.VMID)
-	}
-	if o.VMID > 0 || vmids == nil {
-		return normal.Lines(string(p.Code), o, p.Used)
-	}
-	o.VMID = vmids[0]
-	return normal.Lines(string(p.Code), o, p.Used, vmids[1:]...)
+	return p.Object
 }
 
-// MuteCommand returns the command that makes a general warning of Ceph normal, or "" for another problem. The alerts file could only
-// switch off all these warnings.
-func MuteCommand(p cluster.Problem) string {
-	if p.Code != cluster.CephHealthWarning || p.Check == "" {
-		return ""
+// ExcusedFaults returns a sentence for each fault that the verdict would have without the alerts file.
+func ExcusedFaults(s cluster.State) (all []string) {
+	if s.Normal.Alerts == nil && s.Normal.SpareNodes == nil {
+		return nil
 	}
-	return "ceph health mute " + p.Check
+
+	s = s.WithLostGuests()
+	plain := s
+	plain.Normal = normal.Settings{}
+	_, needsForecast := s.Normal.Alerts[string(cluster.HAFailoverImpossible)]
+	reported := withoutExcused(s, findings(s, needsForecast))
+
+	for _, p := range findings(plain, needsForecast) {
+		if p.Severity != cluster.Warning && p.Severity != cluster.Critical {
+			continue
+		}
+
+		same, isReported := lookup.First(reported, func(other cluster.Problem) bool { return standsFor(other, p) })
+		switch {
+		case !isReported:
+			all = append(all, cluster.Problem{Subject: p.Subject, Text: p.Text, Guests: p.Guests}.Sentence())
+		case p.Code == cluster.GuestNotBackedUp && len(same.Guests) < len(p.Guests): // one problem has all guests
+			others := slices.DeleteFunc(p.Guests, func(g cluster.Guest) bool { return slices.Contains(same.Guests, g) })
+			all = append(all, withoutBackupJob(others).Sentence())
+		}
+	}
+	return all
+}
+
+// findings returns the problems and risks that the alerts file can excuse. The forecast takes long in a large cluster.
+func findings(s cluster.State, withForecast bool) []cluster.Problem {
+	all := slices.Concat(ownProblems(s), ownRisks(s), remoteRisks(s), replicationRisks(s), overdueBackupRisks(s), headroomRisks(s))
+	if withForecast {
+		all = append(all, forecast.FailoverRisks(s, forecast.Losses(s))...)
+	}
+	return all
+}
+
+// standsFor reports whether a problem has the same fault as another one, or a worse state of the same object.
+func standsFor(p, other cluster.Problem) bool {
+	isWorse := p.Severity == cluster.Critical && p.Object != ""
+	return p.Subject == other.Subject && p.Object == other.Object && (p.Code == other.Code || isWorse)
 }
 
 // mistakeProblems returns a problem if the alerts file has a mistake.
@@ -111,13 +129,15 @@ func mistakeProblems(s cluster.State) []cluster.Problem {
 	}}
 }
 
-// excuseSection lists the statements of the alerts file.
+// excuseSection lists the statements of the alerts file, and the faults that they excuse.
 func excuseSection(s cluster.State) Section {
 	c := Section{Title: "Normal", Severity: cluster.Info}
 	for _, e := range s.ListExcuses() {
 		c.Text = "as " + s.Normal.Path + " says"
-		line, text, _ := strings.Cut(e.Sentence(), ": ")
-		c.Lines = append(c.Lines, Line{cluster.Info, line, text})
+		c.Lines = append(c.Lines, Line{cluster.Info, e.Place(), e.Statement()})
+	}
+	for _, fault := range ExcusedFaults(s) {
+		c.Lines = append(c.Lines, Line{cluster.Info, "excused", fault})
 	}
 	return c
 }

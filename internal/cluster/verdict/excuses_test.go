@@ -78,13 +78,63 @@ func TestAMistakeInTheAlertsFileIsAProblem(t *testing.T) {
 	}
 }
 
-func TestNoLinesSwitchOffOtherHealthChecksOrSources(t *testing.T) {
+func TestAWideEntrySaysSo(t *testing.T) {
 	s := withSpareOff()
-	check := cluster.Problem{Code: cluster.CephHealthWarning, Severity: cluster.Warning, Subject: "Ceph", Check: "POOL_NO_REDUNDANCY"}
-	s.BadURLs = []string{"pve2:8006: it does not answer"}
-	for _, p := range append(urlProblems(s), check) {
-		if lines := NormalLines(s, p); lines != "" {
-			t.Errorf("%s has the lines\n%s", p.Code, lines)
-		}
+	s.Storages = []cluster.Storage{{Name: "nas", Node: "pve1", Shared: true}, {Name: "local", Node: "pve1"}}
+	except := func(kind normal.Kind, name, node string, line int) normal.Selector {
+		return normal.Selector{Kind: kind, Name: name, Node: node, Line: line}
+	}
+	s.Normal.Alerts = map[string]normal.Alert{
+		"ZFSPoolDegraded":  {Except: []normal.Selector{except(normal.Pools, "rpool", "", 2), except(normal.Pools, "tank", "pve2", 3)}},
+		"CephPoolNearFull": {Except: []normal.Selector{except(normal.Pools, "s3", "", 4)}},
+		"NodeServiceDown":  {Except: []normal.Selector{except(normal.Nodes, "pve3", "", 5), except(normal.Services, "chrony", "pve9", 6)}},
+		"StorageNearFull":  {Except: []normal.Selector{except(normal.Storages, "local", "pve1", 7), except(normal.Storages, "nas", "pve1", 8)}},
+	}
+
+	var got []string
+	for _, e := range s.ListExcuses()[1:] {
+		got = append(got, e.Statement())
+	}
+	want := []string{
+		"ZFSPoolDegraded is off for pool rpool on all nodes",
+		"ZFSPoolDegraded is off for pool tank on pve2",
+		"CephPoolNearFull is off for pool s3",
+		"NodeServiceDown is off for each service on node pve3",
+		"NodeServiceDown is off for service chrony on pve9; this matches nothing in the cluster",
+		"StorageNearFull is off for storage local on pve1",
+		"StorageNearFull is off for storage nas on pve1; this matches nothing in the cluster",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestStatusListsAnExcusedFaultWithItsState(t *testing.T) {
+	s := withSpareOff()
+	s.Normal.SpareNodes = nil
+	s.LocalPools = []cluster.LocalPool{{Node: "pve1", Name: "rpool", ZFSState: "degraded"}, {Node: "pve2", Name: "rpool", ZFSState: "degraded"}}
+	s.Normal.Alerts = map[string]normal.Alert{"ZFSPoolDegraded": {Except: []normal.Selector{{Kind: normal.Pools, Name: "rpool", Node: "pve2", Line: 3}}}}
+
+	want := []Line{
+		{cluster.Info, "line 3", "ZFSPoolDegraded is off for pool rpool on pve2"},
+		{cluster.Info, "excused", "ZFS pool rpool on pve2 is degraded"},
+	}
+	if got := excuseSection(s).Lines; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The rules compare only the serial number, so the page must not accept the name of a device in its place.
+func TestADiskIsExcusedOnlyByItsSerialNumber(t *testing.T) {
+	s := withSpareOff()
+	s.Disks = []cluster.Disk{{Node: "pve1", Device: "sda", Failing: true}, {Node: "pve1", Device: "sdb", Serial: "S2", IOErrors: 3}}
+	s.Normal.Alerts = map[string]normal.Alert{
+		"DiskFailing": {Except: []normal.Selector{{Kind: normal.Disks, Name: "sda"}}},
+		"DiskErrors":  {Except: []normal.Selector{{Kind: normal.Disks, Name: "S2"}}},
+	}
+
+	failing := DiskRisks(s, s.Disks[0])
+	if len(failing) != 1 || NormalOffer(s, failing[0]) != (normal.Offer{}) || len(withoutExcused(s, diskProblems(s))) != 0 {
+		t.Errorf("the risks are %+v, and the problems %+v", failing, Problems(s))
 	}
 }

@@ -119,10 +119,19 @@ func backupJobRisks(s cluster.State) []cluster.Problem {
 		return nil
 	}
 
-	p := cluster.Problem{Code: cluster.GuestNotBackedUp, Severity: cluster.Warning, Subject: "backups"}
-	p.Text = "no enabled backup job saves " + human.Count(len(guests), "running guest")
+	var named []cluster.Guest
 	for _, g := range guests {
-		p.Guests = append(p.Guests, cluster.GuestOf(g))
+		named = append(named, cluster.GuestOf(g))
 	}
-	return []cluster.Problem{p}
+	return []cluster.Problem{withoutBackupJob(named)}
+}
+
+func withoutBackupJob(guests []cluster.Guest) cluster.Problem {
+	return cluster.Problem{
+		Code:     cluster.GuestNotBackedUp,
+		Severity: cluster.Warning,
+		Subject:  "backups",
+		Text:     "no enabled backup job saves " + human.Count(len(guests), "running guest"),
+		Guests:   guests,
+	}
 }

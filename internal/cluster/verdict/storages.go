@@ -84,6 +84,7 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 
 	c.guests = guestsWithDisks(s, c.Storage, unexcusedNodes(s, cluster.GuestStorageLost, c))
 	c.addHang(s, reports)
+	isMissing := c.missing != nil
 	if c.guests == nil { // no excuse of a storage covers the guests that need it
 		c.missing = unexcusedNodes(s, cluster.StorageUnavailable, c)
 	}
@@ -130,7 +131,7 @@ func storageCondition(s cluster.State, reports []cluster.Storage) StorageConditi
 		c.Condition = Condition{cluster.Critical, "full"}
 	case c.InCeph() && s.Ceph.HasCheck(cephhealth.PoolFull): // the health check does not name the pool
 		c.Condition = Condition{cluster.Warning, "a pool in Ceph is full"}
-	case !c.Available && s.Excuses(cluster.StorageUnavailable, object):
+	case !c.Available && (isMissing || s.Excuses(cluster.StorageUnavailable, object)): // each node that lacks it is excused
 		c.Condition = Condition{cluster.Info, "not available, as usual"}
 	case !c.Available, c.InCeph() && pgsAreUnknown:
 		c.Condition = Condition{cluster.Unknown, "unknown"}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 )
@@ -15,19 +16,23 @@ const maxOpenExcuses = 8
 type normalView struct {
 	state   cluster.State
 	Excuses []cluster.Excuse
+	Faults  []string // those that the file excuses
 }
 
-func newNormalView(s cluster.State) normalView { return normalView{state: s, Excuses: s.ListExcuses()} }
+func newNormalView(s cluster.State) normalView {
+	return normalView{state: s, Excuses: s.ListExcuses(), Faults: verdict.ExcusedFaults(s)}
+}
 
 // Path returns that of the file, or "" if the exporter has none.
 func (n normalView) Path() string { return n.state.Normal.Path }
 
-// A normalHint has the lines that make one warning normal.
+// A normalHint has the change that makes one warning normal.
 type normalHint struct {
-	ID, Lines string
-	Command   string // to run in place of adding Lines
-	Path      string
-	Hidden    string // see normal.Settings
+	normal.Offer
+	ID      string
+	Command string // to run in place of the Offer
+	Path    string
+	Hidden  string // see normal.Settings
 }
 
 // Hint returns nil if the line is no warning that can be normal.
@@ -36,16 +41,19 @@ func (n normalView) Hint(l headerLine) *normalHint {
 	if settings.Path == "" && settings.Hidden == "" {
 		return nil
 	}
-	lines, command := verdict.NormalLines(n.state, l.Problem), verdict.MuteCommand(l.Problem)
-	if lines == "" && command == "" {
+	offer, command := verdict.NormalOffer(n.state, l.Problem), verdict.MuteCommand(n.state, l.Problem)
+	if offer == (normal.Offer{}) && command == "" {
 		return nil
 	}
 
 	id := strings.Join(strings.Fields("normal "+string(l.Code)+" "+l.Subject+" "+l.Object), "-")
-	return &normalHint{ID: id, Lines: lines, Command: command, Path: settings.Path, Hidden: settings.Hidden}
+	return &normalHint{Offer: offer, ID: id, Command: command, Path: settings.Path, Hidden: settings.Hidden}
 }
 
 // IsOpen reports whether the list of excuses is unfolded at first.
 func (n normalView) IsOpen() bool {
 	return len(n.Excuses) <= maxOpenExcuses || slices.ContainsFunc(n.Excuses, func(e cluster.Excuse) bool { return e.MatchesNothing })
 }
+
+// AreFaultsOpen reports whether the list of excused faults is unfolded at first.
+func (n normalView) AreFaultsOpen() bool { return len(n.Faults) <= maxOpenExcuses }

@@ -8,9 +8,9 @@ import (
 )
 
 func TestTheHintForAWarningOfCephMutesOnlyItsCheck(t *testing.T) {
-	view := newNormalView(cluster.State{Normal: normal.Settings{Path: "alerts.yaml"}})
+	view := newNormalView(cluster.State{Quorate: new(true), Normal: normal.Settings{Path: "alerts.yaml"}})
 	p := cluster.Problem{Code: cluster.CephHealthWarning, Severity: cluster.Warning, Subject: "Ceph", Check: "POOL_NO_REDUNDANCY"}
-	if hint := view.Hint(headerLine{Problem: p}); hint == nil || hint.Command != "ceph health mute POOL_NO_REDUNDANCY" || hint.Lines != "" {
+	if hint := view.Hint(headerLine{Problem: p}); hint == nil || hint.Command != "ceph health mute POOL_NO_REDUNDANCY" || hint.Text != "" {
 		t.Errorf("got %+v", hint)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -126,6 +127,7 @@ func (r *restartRun) findingsOfPages(objects map[normal.Kind][]string) (all []cl
 		}
 	}
 	add(normal.Pools, poolWithoutStorage)
+	add(normal.Services, pve.UnitHAManager)
 	add(normal.Tags, "LAB")
 	add(normal.ResourcePools, "test")
 	return all
@@ -292,6 +294,19 @@ func TestALowerLimitCountsInTheCoreTheFullSetAndThePage(t *testing.T) {
 	} {
 		if got := c.judgeWithFile(t, file, c.alerts).answers["StorageNearFull"]; got != want {
 			t.Errorf("%s: %+v, want %+v", file, got, want)
+		}
+	}
+}
+
+// The alert of the full set has no node if several nodes lose a storage.
+func TestALostStorageIsExcusedIfItIsOnEachOfItsNodes(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	c := restartCase{alerts: []string{"StorageUnavailable"}, begin: func(r *restartRun) { r.beginCondition(subject{kind: storageAway}) }}
+	for storages, isReported := range map[string]bool{"nas on pve1, nas on pve2": true, "nas on pve1, nas on pve2, nas on pve3": false} {
+		got := c.judgeWithFile(t, "alerts: {StorageUnavailable: {except: {storages: ["+storages+"]}}}", c.alerts).answers["StorageUnavailable"]
+		if got.core != isReported || got.fullSet != isReported {
+			t.Errorf("%s: %+v", storages, got)
 		}
 	}
 }

@@ -170,7 +170,7 @@ func TestAnUntidyClusterSendsFiveWarningsWithoutItsFile(t *testing.T) {
 
 		_, head := u.token.page()
 		for _, lines := range []string{
-			"- {guests: [107], threshold: 95}", "- {disks: [pve2-nvme0n1], threshold: 93}", "except: {storages: [nas-archive]}",
+			"- {guests: [107], threshold: 95}", "- {disks: [pve2-nvme0n1 on pve2], threshold: 93}", "except: {storages: [nas-archive]}",
 			"except: {guests: [110]}", "spareNodes: [pve5]",
 		} {
 			if !strings.Contains(head, lines) {

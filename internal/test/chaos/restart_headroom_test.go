@@ -26,6 +26,8 @@ type headroom struct {
 	hasDegradedPools   bool      // those of ZFS that are online
 
 	tags, resourcePool string // of all guests
+
+	objects *objectStates // replaces the storages, pools and disks; it can be nil
 }
 
 const (
@@ -35,6 +37,9 @@ const (
 )
 
 func (h *headroom) useUp(all []pve.Resource) {
+	if h.objects != nil {
+		h.objects.setUse(all)
+	}
 	for i, r := range all {
 		if r.VMID.Known && h.tags != "" {
 			all[i].Tags = pve.Text(h.tags)
@@ -66,6 +71,9 @@ func (h *headroom) certificateEnd() time.Time {
 
 // amend changes an answer to a token.
 func (h *headroom) amend(request string, answer any) any {
+	if h.objects != nil {
+		return h.objects.amend(request, answer)
+	}
 	switch what := path.Base(request); {
 	case what == "not-backed-up" && h.withoutJob != nil:
 		return []object{{"vmid": h.withoutJob.vmid, "type": h.withoutJob.kind, "name": h.withoutJob.name}}
@@ -127,6 +135,10 @@ func (h *headroom) equip(e *exporter, all *collector.Sources) {
 			s.Mgr.Usage = &ceph.Usage{Pools: []ceph.PoolUsage{{ID: 1, Stats: map[string]measured.Number{"percent_used": usedUpShare}}}}
 		}
 		return s, err
+	}
+
+	if h.objects != nil {
+		h.objects.equip(e, all)
 	}
 }
 

@@ -18,78 +18,86 @@ import (
 
 const normalHeading = "\n## If this is normal here\n"
 
-// exampleObject has a name for each kind of object.
-func exampleObject() normal.Object {
-	return normal.Object{VMID: 100, Storage: "STORAGE", Pool: "POOL", Serial: "SERIAL", Node: "NODE"}
+// exampleWarning has a name for each kind of object. A used share is 1 % above its default limit.
+func exampleWarning(alert string) normal.Warning {
+	o := normal.Object{VMID: 100, Storage: "STORAGE", Pool: "POOL", Serial: "SERIAL", Service: "SERVICE", Node: "NODE"}
+	w := normal.Warning{Alert: alert, Objects: []normal.Object{o}}
+	if limit, has := normal.LimitOf(alert); has {
+		w.Used = limit.Base() + 0.01
+	}
+
+	switch alert {
+	case "ContainerDiskNearFull":
+		w.Full = cluster.ContainerDisk{Size: 1}.FullAbove() // on ext4
+	case "StorageNearFull":
+		w.Full = normal.Settings{}.Limit("StorageFull", o)
+	case "ThinPoolMetadataNearFull":
+		w.Full = normal.Settings{}.Limit("ThinPoolMetadataFull", o)
+	}
+	return w
 }
 
-// exampleLines returns the lines of the alerts file for the runbook of a warning.
-func exampleLines(alert string) string {
-	var used float64
-	if limit, has := normal.LimitOf(alert); has && limit.Unit == normal.Percent {
-		used = limit.Base() + 0.02
+// normalSection returns the end of a runbook, or "" if its alert is never normal for one object.
+func normalSection(alert string) string {
+	if alert == "CephHealthWarning" {
+		command := verdict.MuteCommand(cluster.State{Quorate: new(true)}, cluster.Problem{Code: cluster.CephHealthWarning, Check: "CHECK"})
+		return normalHeading + "Mute the check of the message, on a node. Ceph's other warnings are still reported:\n```\n" + command + "\n```\n"
 	}
-	return normal.Lines(alert, exampleObject(), used)
-}
 
-func warningsOfTheFullSet(t *testing.T) []string {
-	isWarning := map[string]bool{}
-	for _, a := range alertRules(t) {
-		if a.Labels["severity"] == "warning" && !slices.Contains(normal.Causes(), a.Alert) {
-			isWarning[a.Alert] = true
-		}
+	w := exampleWarning(alert)
+	lines := normal.Settings{}.Offer(w).Text
+	if lines == "" {
+		return ""
 	}
-	return slices.Sorted(maps.Keys(isWarning))
+
+	text := normalHeading + "Add this to [the alerts file](../guides/change-alerts.md#say-what-is-normal), with the object of the message:\n"
+	text += "```\n" + lines + "```\n"
+	if normal.Storages.LabelIn(alert) != "" {
+		text += "For a shared storage, leave out `on NODE`.\n"
+	}
+	if w.Full > 0 {
+		text += fmt.Sprintf("Keep the threshold below that of the critical alert, %.0f %%.\n", 100*w.Full)
+	}
+	return text
 }
 
 func TestNormalLinesAreCurrent(t *testing.T) {
-	for _, alert := range warningsOfTheFullSet(t) {
-		lead := "Add this to [the alerts file](../guides/change-alerts.md#say-what-is-normal)"
-		lines := exampleLines(alert)
-		switch {
-		case alert == "CephHealthWarning":
-			lead = "Mute the check of the message, on a node. Ceph's other warnings are still reported"
-			lines = verdict.MuteCommand(cluster.Problem{Code: cluster.CephHealthWarning, Check: "CHECK"}) + "\n"
-		case alert == "QuorateNoTargets", alert == "QuorateExporterTooOld":
-			lead = "With the core, delete the alert from `core.yaml`. With the full set, a" + lead[1:]
-		case normal.KindsOf(alert) != nil:
-			lead += ", with the object of the message"
+	for _, a := range alertRules(t) {
+		if a.Labels["severity"] != "warning" {
+			continue
 		}
 
-		page := readRunbook(t, alert)
+		page := readRunbook(t, a.Alert)
 		before, _, _ := strings.Cut(page, normalHeading)
-		want := before + normalHeading + lead + ":\n```\n" + lines + "```\n"
+		want := before + normalSection(a.Alert)
 		switch {
 		case *update:
-			if err := os.WriteFile(filepath.Join(runbooksDir, alert+".md"), []byte(want), 0o644); err != nil {
+			if err := os.WriteFile(filepath.Join(runbooksDir, a.Alert+".md"), []byte(want), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		case page != want:
-			t.Errorf("the end of the runbook of %s is not current: run `make rules`", alert)
+			t.Errorf("the end of the runbook of %s is not current: run `make rules`", a.Alert)
+		case strings.Contains(before, "(#if-this-is-normal-here)") && want == before:
+			t.Errorf("the runbook of %s links to lines that it does not have", a.Alert)
 		}
 	}
 }
 
-func TestTheLinesOfEachWarningMakeItNormal(t *testing.T) {
-	file := "alerts:\n"
-	warnings := slices.DeleteFunc(warningsOfTheFullSet(t), func(alert string) bool { return alert == "NodeNotBack" })
-	for _, alert := range warnings {
-		file += strings.TrimPrefix(exampleLines(alert), "alerts:\n")
-	}
-	settings, err := alertconfig.ReadSettings("alerts.yaml", []byte(file+exampleLines("NodeNotBack")))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, alert := range warnings {
-		limit, hasLimit := normal.LimitOf(alert)
-		hasHigherLimit := hasLimit && settings.Limit(alert, exampleObject()) > limit.Base()+0.02
-		if !hasHigherLimit && !settings.Excuses(alert, exampleObject()) {
-			t.Errorf("%s is not excused by\n%s", alert, exampleLines(alert))
+func TestTheLinesOfEachRunbookMakeItsWarningNormal(t *testing.T) {
+	for _, alert := range normal.Offered() {
+		w := exampleWarning(alert)
+		lines := normal.Settings{}.Offer(w).Text
+		settings, err := alertconfig.ReadSettings("alerts.yaml", []byte(lines))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if !settings.IsSpare("NODE") {
-		t.Errorf("NODE is no spare after\n%s", exampleLines("NodeNotBack"))
+
+		o := w.Objects[0]
+		_, hasLimit := normal.LimitOf(alert)
+		isBelowLimit := hasLimit && !settings.IsPassed(alert, o, w.Used)
+		if !isBelowLimit && !settings.Excuses(alert, o) && !settings.IsSpare(o.Node) {
+			t.Errorf("%s is not excused by\n%s", alert, lines)
+		}
 	}
 }
 
