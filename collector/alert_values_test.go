@@ -41,9 +41,9 @@ func TestWithATokenASourceIsExcusedIfEachNodeThatKeepsItDownIs(t *testing.T) {
 	for _, source := range []string{"node_disks", "node_services", "pve"} {
 		m.Add(sourceUp, 0, source)
 	}
-	m.Add(sourceNodeFailed, 1, "node_disks", "pve3", "hang")
-	m.Add(sourceNodeFailed, 1, "node_services", "pve2", "hang")
-	m.Add(sourceNodeFailed, 1, "node_services", "pve3", "hang")
+	m.Add(sourceNodeFailed, 1, "node_disks", "pve3", "hang", "ZFS pools")
+	m.Add(sourceNodeFailed, 1, "node_services", "pve2", "hang", "ZFS pools")
+	m.Add(sourceNodeFailed, 1, "node_services", "pve3", "hang", "ZFS pools")
 
 	except := normal.Alert{Except: []normal.Selector{{Kind: normal.Nodes, Name: "pve3"}}}
 	got := faultsOf(t, &m, map[string]normal.Alert{"QuorateSourceDown": except}, "QuorateSourceDown", "source")

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -11,17 +12,21 @@ import (
 
 var sourceNodeFailed = NewGauge(metricname.SourceNodeFailed,
 	"1 for each online node that keeps a source down. Only from an exporter that is not on a node. The reason is hang, cut_off, no_state, "+
-		"unsaved, or one of quorate_source_request_errors_total.", "source", "node", "reason")
+		"unsaved, or one of quorate_source_request_errors_total. For a hang, request says what the node was asked for.",
+	"source", "node", "reason", "request")
 
 // addNodeFailures names the nodes that keep the sources of a remote exporter down.
 func (m *Metrics) addNodeFailures(facts *remoteFacts) {
-	all := slices.Concat(facts.urlFailures, facts.Failures)
-	for _, f := range facts.factFailures {
-		all = append(all, source.NodeFailure{Source: string(f.Lane), Node: f.Node, Reason: source.Reason(f.Err)})
+	for _, f := range slices.Concat(facts.urlFailures, facts.Failures) {
+		m.Add(sourceNodeFailed, 1, f.Source, f.Node, f.Reason, "")
 	}
 
-	for _, f := range all {
-		m.Add(sourceNodeFailed, 1, f.Source, f.Node, f.Reason)
+	for _, f := range facts.factFailures {
+		request := ""
+		if hang, is := errors.AsType[nodefacts.Hang](f.Err); is && !hang.IsRepeated {
+			request = hang.Fact
+		}
+		m.Add(sourceNodeFailed, 1, string(f.Lane), f.Node, source.Reason(f.Err), request)
 	}
 }
 

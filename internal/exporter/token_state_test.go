@@ -102,7 +102,7 @@ func (e tokenExporter) view() string {
 	}
 	for s := range facts.Each(metricname.SourceNodeFailed) {
 		up := facts.By(metricname.SourceUp, "source")[s.Label("source")]
-		lines = append(lines, fmt.Sprint(s.Label("source"), " is ", up, " for ", s.Label("node"), ": ", s.Label("reason")))
+		lines = append(lines, fmt.Sprint(s.Label("source"), " is ", up, " for ", s.Label("node"), ": ", s.Label("reason"), " (", s.Label("request"), ")"))
 	}
 	return strings.Join(append(lines, fmt.Sprint("unknown disks: ", state.UnknownDisks)), "\n")
 }
@@ -142,7 +142,7 @@ func TestWithATokenWhatIsNotReadIsNamedWithItsNode(t *testing.T) {
 		c.start(t, t.TempDir()).await(
 			"the pools and disks of pve1 are not read: the request for ZFS pools was cut off", "node_disks is 0 for pve1: cut_off",
 			"the pools and disks of pve2 are not read: the health of disks: ", "node_disks is 0 for pve2: server",
-			"pve3 has not answered the request for ZFS pools", "node_disks is 0 for pve3: hang",
+			"pve3 has not answered the request for ZFS pools", "node_disks is 0 for pve3: hang (ZFS pools)",
 			"tasks is 0 for pve2: server")
 	})
 
