@@ -231,6 +231,18 @@ func (s *connectSite) hideCredentialsAsInLXC(t *testing.T) {
 printf '[Service]\nLoadCredential=\n' >/run/systemd/system/service.d/zzz-lxc-service.conf`)
 }
 
+// wantRestartsAfterACrash ends Prometheus and Alertmanager with the exit code of a panic.
+func (s *connectSite) wantRestartsAfterACrash(t *testing.T) {
+	t.Helper()
+	for _, unit := range []string{"prometheus", "prometheus-alertmanager"} {
+		s.sh(t, "systemctl kill --signal=QUIT "+unit)
+		polling.Until(t, "the restart of "+unit, func() bool {
+			state := s.sh(t, "systemctl show --property=NRestarts,ActiveState "+unit)
+			return strings.Contains(state, "ActiveState=active") && !strings.Contains(state, "NRestarts=0")
+		})
+	}
+}
+
 func TestLabConnectOnANewDebian(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	for _, release := range []string{debian12, debian13} {
@@ -249,6 +261,7 @@ func TestLabConnectOnANewDebian(t *testing.T) {
 			s.wantSilencesOnlyFromRoot(t)
 			s.wantNoChange(t, readmeCommands(t)[1])
 			s.wantNoChange(t, "quorate connect")
+			s.wantRestartsAfterACrash(t)
 			s.loseANode(t, output, nodeDownTitle)
 		})
 	}
