@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
@@ -27,8 +28,11 @@ var (
 	alertExcused = NewGauge("quorate_alert_excused",
 		"1 if the alerts file excuses QuorateDown or NodeNotMonitored for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
 		"alert", "node")
-	alertsFileMistake = NewGauge("quorate_alerts_file_mistake_line",
+	alertsFileMistake = NewGauge(metricname.AlertsFileMistakeLine,
 		"The line of the alerts file that has a mistake, or 0 if the whole file cannot be read. Absent if the file is good.")
+	alertsFileRuleKey = NewGauge(metricname.AlertsFileRuleKey,
+		"Only for `quorate check`. 1 for each key of the alerts file that needs a change of the rules: for, severity, a label or a group.",
+		"file", "line", "key", "checksum")
 	spareNodeOff = NewGauge("quorate_spare_node_off",
 		"1 for a node of spareNodes in the alerts file while it is shut down. Else absent, also after a crash.", "node")
 )
@@ -92,6 +96,9 @@ func (a AlertScrape) AddTo(m *Metrics, f MetricSet) {
 	a.addExcusesForPrometheus(m)
 	if mistake := a.settings.Mistake; mistake.Text != "" {
 		m.Add(alertsFileMistake, float64(mistake.Line))
+	}
+	for _, key := range a.settings.RuleKeys {
+		m.Add(alertsFileRuleKey, 1, a.settings.Path, strconv.Itoa(key.Line), key.Text, key.Sum)
 	}
 }
 

@@ -143,6 +143,7 @@ func parseServeFlags(flags []string) (*exporter.Program, error) {
 	log := &promslog.Config{}
 	promslogflag.AddFlags(serve, log)
 	_, program := newServeCommand(serve, log)
+	program.Sources.FlagsFile = firstFlagsFile(flags)
 	_, err = serve.Parse(args)
 	return program, err
 }

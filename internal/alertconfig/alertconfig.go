@@ -25,6 +25,7 @@ type Config struct {
 	subjects []subjectSwitch
 	groups   *yaml.Node // the groups with the user's own rules; nil if there are none
 	own      []OwnRule
+	ruleKeys []normal.RuleKey
 
 	spareNodes []normal.Selector
 	labelNames map[string]bool // those that were checked
@@ -70,7 +71,7 @@ func errorAt(line int, format string, args ...any) error {
 
 // InFile gives an error of this package the path of the user's file, in place of Path.
 func InFile(path string, err error) error {
-	if e, ok := errors.AsType[*Error](err); ok {
+	if e, ok := errors.AsType[*Error](err); ok && e.Path == Path {
 		return &Error{Path: path, Line: e.Line, Text: e.Text}
 	}
 	return err
@@ -179,13 +180,18 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 				return errorAt(value.Line, "for: expected a duration such as 30m, 12h or 2d")
 			}
 			one.forDuration = value.Value
+			c.addRuleKey(one.alert, key, value)
 		case "severity":
 			if err := CheckSeverity(value.Value); err != nil {
 				return errorAt(value.Line, "%v; to send no message, use enabled: false", err)
 			}
 			one.labels["severity"] = value.Value
+			c.addRuleKey(one.alert, key, value)
 		case "labels":
-			return eachKey(value, "labels as NAME: VALUE", func(name, value *yaml.Node) error { return c.readLabel(name, value, one.labels) })
+			return eachKey(value, "labels as NAME: VALUE", func(name, value *yaml.Node) error {
+				c.addRuleKey(one.alert, name, value)
+				return c.readLabel(name, value, one.labels)
+			})
 		default:
 			return unknownKey(key, keys)
 		}
@@ -236,6 +242,8 @@ func (c *Config) readGroups(groups *yaml.Node) error {
 				return err
 			}
 		}
+		own := ownGroupOf(g)
+		c.ruleKeys = append(c.ruleKeys, normal.RuleKey{Line: g.Line, Text: "the group " + own.Name, Sum: own.Sum})
 	}
 
 	c.groups = groups

@@ -49,7 +49,7 @@ func MistakeOf(err error) normal.Mistake {
 
 // Settings checks the changes, and returns those that the exporter applies.
 func (c Config) Settings() (normal.Settings, error) {
-	s := normal.Settings{SpareNodes: c.spareNodes}
+	s := normal.Settings{SpareNodes: c.spareNodes, RuleKeys: c.ruleKeys}
 	if len(c.changes) == 0 && len(c.subjects) == 0 {
 		return s, nil
 	}
@@ -94,10 +94,4 @@ func knownAlerts() (map[string]alerts.Rule, error) {
 		known[name] = alerts.Rule{Alert: name, Labels: map[string]string{"subject": subject}}
 	}
 	return known, err
-}
-
-// RuleChanges returns what the file changes in the rule of an alert: its wait, or "", and its labels, with the severity.
-func (c Config) RuleChanges(alert string) (wait string, labels map[string]string) {
-	one := c.changeOf(alert)
-	return one.forDuration, one.labels
 }

@@ -2,7 +2,7 @@ package bundle
 
 import (
 	"bytes"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -63,7 +63,11 @@ func (c *Content) useCore(s Settings, config alertconfig.Config) error {
 			next++
 		}
 	}
-	c.Rules = map[string][]byte{alerts.CoreFile: []byte(coreHeader + strings.Join(sections, alertKey))}
+	core, err := s.withKeysOfFiles([]byte(coreHeader+strings.Join(sections, alertKey)), config)
+	if err != nil {
+		return err
+	}
+	c.Rules = map[string][]byte{alerts.CoreFile: core}
 	if err := c.addOwnRulesToCore(s, config); err != nil {
 		return err
 	}
@@ -81,6 +85,28 @@ func (c *Content) useCore(s Settings, config alertconfig.Config) error {
 		rebase(c.Rules, forRules)
 	}
 	return nil
+}
+
+// withKeysOfFiles returns the core with the record of the keys in config, which it has already, and with the files of single clusters.
+func (s Settings) withKeysOfFiles(core []byte, config alertconfig.Config) ([]byte, error) {
+	var files []AlertsFile
+	for _, cluster := range s.Clusters {
+		f, err := ReadAlertsFile(cluster.Name, cluster.AlertsFile, s.Names())
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	core, err := withAlertsFiles(core, files, false)
+	if err != nil {
+		return nil, err
+	}
+
+	record, err := AlertsFile{Path: s.AlertsFile, Config: config}.recordOfKeys()
+	if err != nil {
+		return nil, err
+	}
+	return withGroups(core, record)
 }
 
 // addOwnRulesToCore checks the user's file, and adds its own rules. The exporters apply the rest of it.
@@ -127,24 +153,10 @@ func (s Settings) adaptCoreAlert(text string, r alerts.Rule, config alertconfig.
 	replace(afterSummary, "{{ with $labels.cluster }} ({{ . }}){{ end }}"+afterSummary)
 
 	wait, ownLabels := config.RuleChanges(r.Alert)
-	if wait != "" {
-		replace("\n        for: "+r.For+"\n", "\n        for: "+wait+"\n")
-	}
-
-	shipped := maps.Clone(r.Labels)
-	maps.Copy(r.Labels, ownLabels)
-	s.completeAlert(&r)
-	if maps.Equal(r.Labels, shipped) {
-		return text, missed
-	}
-	labels, err := json.Marshal(r.Labels) // JSON is YAML in one line
-	if err != nil {
-		return "", err
-	}
-
-	const labelsStart = "labels: {severity:"
-	_, rest, _ := strings.Cut(text, labelsStart)
-	line, _, _ := strings.Cut(rest, "\n")
-	replace(labelsStart+line, "labels: "+string(labels))
-	return text, missed
+	chosen := r
+	chosen.Labels = maps.Clone(r.Labels)
+	maps.Copy(chosen.Labels, ownLabels)
+	s.completeAlert(&chosen)
+	text, err := withWaitAndLabels(text, r, wait, chosen.Labels)
+	return text, errors.Join(missed, err)
 }

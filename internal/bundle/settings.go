@@ -64,6 +64,8 @@ type Cluster struct {
 
 	Labels   map[string]string `yaml:"labels,omitempty"`   // added to the cluster's alerts
 	Severity string            `yaml:"severity,omitempty"` // replaces critical and warning in the cluster's alerts, unless ""
+
+	AlertsFile string `yaml:"alerts_file,omitempty" json:",omitempty"` // of the exporter that `quorate connect` has set up; only for the core
 }
 
 // Targets returns HOST:PORT of each node.

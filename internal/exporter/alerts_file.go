@@ -51,6 +51,20 @@ func (f *Config) alertsPath(m machine) string {
 	return ""
 }
 
+// ReadAlertsFile returns the settings that an exporter with these flags gets from its alerts file, or only the mistake of that file.
+// isNode says whether this machine is a node of Proxmox VE.
+func (f *Config) ReadAlertsFile(isNode bool) (settings normal.Settings, exists bool) {
+	t := readAlertsText(f.alertsPath(machine{Node: isNode}))
+	settings, err := alertconfig.ReadSettings(t.Path, t.Text)
+	switch {
+	case t.Failure != "":
+		settings.Mistake.Text = t.Failure
+	case err != nil:
+		settings.Mistake = alertconfig.MistakeOf(err)
+	}
+	return settings, t.Exists
+}
+
 // alertsHandler returns the handler that reads the alerts file. While pmxcfs does not run, a file in it is unknown, and not missing.
 func (f *Config) alertsHandler(m machine) privsep.Handler {
 	path := f.alertsPath(m)
@@ -152,6 +166,9 @@ func (a *alertsFile) take(t alertsText) {
 	case t.Path == "":
 	case t.Hidden != "":
 		a.log.Warn("no alerts file is read", "file", t.Path, "advice", t.Hidden)
+	case settings.RuleKeys != nil:
+		a.log.Info("the alerts file is read; its keys for, severity, labels and groups need the command that writes the rules",
+			"file", t.Path, "command_for_the_core", settings.RuleCommand())
 	case t.Exists:
 		a.log.Info("the alerts file is in effect", "file", t.Path)
 	case a.hasGood:

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// markedQuery matches the start of a query that MarkAsUsers has marked, with an "unless" before it.
-var markedQuery = lazyregexp.New(`(?:unless on ?\([\w, ]+\) )?\bsort\(`)
+// markedQuery matches the start of a query that MarkAsUsers has marked, with an "unless" or an "and" before it.
+var markedQuery = lazyregexp.New(`(?:(?:unless|and) on ?\([\w, ]+\) )?\bsort\(`)
 
 // MarkAsUsers marks a query that comes from the user's settings, so that WithoutUsersQueries finds it after Prometheus has reformatted
 // the rule. The mark is a function that changes no result, and that no shipped rule calls.

@@ -14,6 +14,7 @@ type Settings struct {
 	Alerts      map[string]Alert // by name; an alert of a subject that is switched off has an entry too
 	SubjectsOff []Subject
 	SpareNodes  []Selector
+	RuleKeys    []RuleKey
 	Layout      Layout
 
 	Path    string  // of the file, also if it does not exist; "" if the exporter has none

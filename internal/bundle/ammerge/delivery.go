@@ -97,7 +97,9 @@ func (d *Delivery) entries(theirs config, loaded []alert) (e entries, err error)
 			yamledit.Set(route, "routes", yamledit.Sequence(testRoute(name)))
 		}
 		e.add(b.receiver, name)
-		e.routes = append(e.routes, route)
+		own := ownRulesRoute(name, severity)
+		copyTimes(own, example.route.Find(alert{"severity": severity})[0])
+		e.routes = append(e.routes, route, own)
 	}
 
 	d.addHeartbeat(&e, theirs, example)

@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/userrules"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/pager"
 )
@@ -43,6 +44,11 @@ func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.
 func severityRoute(receiver, severity string, all []alert) *yaml.Node {
 	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}, {"alertname": pager.MonitoringAlert}}))
 	return newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
+}
+
+// ownRulesRoute returns a route for the alerts of a severity that the user has added in an alerts file.
+func ownRulesRoute(receiver, severity string) *yaml.Node {
+	return newRoute(receiver, "severity = "+severity, userrules.OwnLabel+" = "+userrules.OwnValue)
 }
 
 func newRoute(receiver string, matchers ...string) *yaml.Node {

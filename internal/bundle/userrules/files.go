@@ -25,7 +25,7 @@ type Rule struct {
 func IsFromQuorate(group, name string, labels, annotations map[string]string) bool {
 	isOurAlert := labels["subject"] != "" && annotations["runbook_url"] != ""
 	isRecordOfOurGroup := strings.HasPrefix(group, "quorate-") && strings.Contains(name, ":")
-	return isOurAlert || isRecordOfOurGroup || strings.HasPrefix(name, "quorate:")
+	return isOurAlert || isRecordOfOurGroup || strings.HasPrefix(group, OwnGroupPrefix) || strings.HasPrefix(name, "quorate:")
 }
 
 // ReadFiles returns the user's rules in the rule_files of config, which is a prometheus.yml in the directory dir. It skips the rules of

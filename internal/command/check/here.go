@@ -39,7 +39,16 @@ const (
 )
 
 // Here checks the machine on which this program runs. p describes the exporter, configured with the flags of its service.
-func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
+func Here(ctx context.Context, p exporter.Program) (Report, error) {
+	r, err := checkExporter(ctx, p)
+	if err != nil {
+		return r, err
+	}
+	r.Items = append(r.Items, checkAlertsFile(ctx, p)...)
+	return r, nil
+}
+
+func checkExporter(ctx context.Context, p exporter.Program) (r Report, err error) {
 	if r.Machine, err = p.Sources.PVE.NodeName(); err != nil {
 		return r, err
 	}

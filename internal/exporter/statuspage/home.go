@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/history"
@@ -35,6 +36,7 @@ type home struct {
 	policy string // Content-Security-Policy: the browser may load and run only what is inside the page
 
 	migrations *migrationReader
+	rules      *history.Refresher[normal.LoadedRules]
 	pager      *history.Refresher[*cluster.AlertState]
 }
 
@@ -53,7 +55,9 @@ func newHome(cfg Config) (home, error) {
 	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	return home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now), pager: &history.Refresher[*cluster.AlertState]{}}, nil
+	h := home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now), pager: &history.Refresher[*cluster.AlertState]{}}
+	h.rules = &history.Refresher[normal.LoadedRules]{}
+	return h, nil
 }
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
@@ -64,7 +68,9 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		var wg sync.WaitGroup
 		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
 		wg.Go(func() { running = h.readOperations(ctx) })
+		compareRules := h.readRuleKeys(ctx)
 		state, facts, awaitsAlerts := h.recentState(ctx)
+		ruleKeys := compareRules(state.Normal)
 		migrations := h.readMigrations(ctx, state, facts)
 		state.Migrations = migrations.progress()
 		name := h.clusterName(ctx, state)
@@ -79,6 +85,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			v.Cluster = name
 			v.Version = h.cfg.Version
 			v.Operations = running
+			v.Normal.RuleKeys = ruleKeys
 			v.Migrations = migrations.withoutFalseSuccesses(v.Problems)
 			h.write(w, v)
 		}))

@@ -14,9 +14,10 @@ const maxOpenExcuses = 8
 
 // A normalView is what the header shows of the user's alerts file.
 type normalView struct {
-	state   cluster.State
-	Excuses []cluster.Excuse
-	Faults  []string // those that the file excuses
+	RuleKeys ruleKeysView
+	state    cluster.State
+	Excuses  []cluster.Excuse
+	Faults   []string // those that the file excuses
 }
 
 func newNormalView(s cluster.State) normalView {

@@ -87,7 +87,7 @@ func Prove(ctx context.Context, p prom.Client, request Request) (report Proof, _
 	}
 	report.TargetsUp = len(s.targetNames(func(t target) bool { return t.Health == v1.HealthGood }))
 	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkOverlap(ctx, p),
-		s.checkAlertmanagers(ctx, p, delivery))
+		s.checkAlertsFiles(ctx, p), s.checkAlertmanagers(ctx, p, delivery))
 	for _, item := range report.Items {
 		switch {
 		case item.Name == testItem && item.State == check.OK:
