@@ -122,6 +122,9 @@ func syntaxError(text string, err error) *Error {
 	if slip := findTypo(text, reportedLine, err); slip != nil {
 		return slip
 	}
+	if slip := findWrongIndentation(text, err); slip != nil {
+		return slip
+	}
 	return &Error{Line: reportedLine, Text: message, Syntax: true, Vague: true}
 }
 

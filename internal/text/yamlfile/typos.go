@@ -1,6 +1,8 @@
 package yamlfile
 
 import (
+	"errors"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,7 +59,7 @@ func findTypo(text string, reportedLine int, reported error) *Error {
 		if !parses(repaired[:i+1]) {
 			continue
 		}
-		err := yaml.Unmarshal([]byte(strings.Join(repaired, "\n")), &yaml.Node{})
+		err := parseError(repaired)
 		repairChangesError := err == nil || err.Error() != reported.Error()
 		if repairChangesError || !parses(lines[:i+1]) {
 			return &Error{Line: i + 1, Text: cause, Syntax: true}
@@ -66,9 +68,6 @@ func findTypo(text string, reportedLine int, reported error) *Error {
 	return nil
 }
 
-func parses(lines []string) bool {
-	return yaml.Unmarshal([]byte(strings.Join(lines, "\n")), &yaml.Node{}) == nil
-}
 
 // isBareTemplate reports whether a node is {{ TEXT }}, which YAML reads as a mapping whose key is a mapping.
 func isBareTemplate(n *yaml.Node) bool {
@@ -82,4 +81,19 @@ func MissingSpace(n *yaml.Node) *Error {
 		return &Error{Line: n.Line, Text: noSpaceAfterColon}
 	}
 	return nil
+}
+
+func parses(lines []string) bool { return parseError(lines) == nil }
+
+// parseError returns the first error of the YAML library in any document of the lines.
+func parseError(lines []string) error {
+	for documents := yaml.NewDecoder(strings.NewReader(strings.Join(lines, "\n"))); ; {
+		err := documents.Decode(&yaml.Node{})
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
 }
