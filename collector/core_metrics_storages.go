@@ -11,7 +11,7 @@ import (
 var storageUsed = NewGauge("quorate_storage_used_ratio",
 	"Used share of a storage, from 0 to 1. The root file system of a node is the storage /, and stands for the directories on it. "+
 		"Label holds is guests for / and if the storage can have their disks, else backups. Label storage_node is empty for "+
-		"a shared storage. Absent for other content, and for thick LVM, whose disks have all their space.", "storage", "storage_node", "holds")
+		"a shared storage. Absent on an offline node, for other content, and for thick LVM, whose disks have all their space.", "storage", "storage_node", "holds")
 
 func (m *Metrics) addStorageUse(f MetricSet) {
 	type place struct{ storage, node, holds string }
@@ -26,7 +26,13 @@ func (m *Metrics) addStorageUse(f MetricSet) {
 		used[p] = max(used[p], root.UsedFraction())
 	}
 
+	// For some minutes, Proxmox VE keeps the values of the storages of an offline node, but not the size of its root file system.
+	// A directory on it would then appear as a storage of its own.
+	online := f.withIDPrefix(metricname.PVEUp, "node/")
 	for _, v := range f.storages() {
+		if up, isListed := online["node/"+v.Node]; isListed && up == 0 {
+			continue
+		}
 		if !v.CanFillUp() || v.Size <= 0 || v.IsOnRoot(roots[v.Node].Size) {
 			continue
 		}

@@ -19,6 +19,7 @@ type judgedCluster struct {
 	sixNodes
 	apiFails, osdIsUp bool
 	log               *slog.Logger // may be nil
+	api               PVEAPI       // replaces the answers of the API; may be nil
 }
 
 func (c *judgedCluster) ClusterStatus(context.Context) (pve.Members, error) {
@@ -44,7 +45,7 @@ func (c *judgedCluster) start(t *testing.T) func(Filter) MetricSet {
 	t.Helper()
 	now := time.Now()
 	tracker, _ := faults.New(nil, now) // only a saved memory can be wrong
-	sources := Sources{Corosync: c.corosync, PVE: &PVESource{API: c}, Faults: tracker}
+	sources := Sources{Corosync: c.corosync, PVE: &PVESource{API: cmp.Or(c.api, PVEAPI(c))}, Faults: tracker}
 	sources.HA = func(context.Context) (hawatch.View, error) {
 		ha := pve.HA{Quorate: true, Arming: pve.HAArmed}
 		for _, sid := range []string{"vm:101", "vm:102"} {
