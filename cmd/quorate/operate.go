@@ -99,6 +99,7 @@ func newDisplay(ctx context.Context, f *connectionFlags, conn connection, stdout
 	cluster.OnEvent = onEvent
 	cluster.Wait = f.wait != nil && *f.wait
 	cluster.OwnNode = runner.OwnNode(ctx, localMembers, name, names)
+	cluster.AlertsFile = localAlertsFile(f, conn, stderr)
 
 	d := &display{
 		connection:    conn,

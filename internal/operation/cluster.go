@@ -32,6 +32,8 @@ type Cluster struct {
 
 	Prometheus string // URL of the user's Prometheus; if it is "", the status reads the alerts from the pagers
 
+	AlertsFile *AlertsFile // that of an exporter on the machine where the command was typed; can be nil
+
 	// Unguarded reaches the same nodes as Nodes, but allows changes even after the cluster lock was lost. Lock sets it, and makes Nodes
 	// refuse such changes. So Unguarded is nil if this run has not taken the lock.
 	Unguarded nodes.Set

@@ -51,6 +51,7 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 		return nil, err
 	}
 	c.readRunningMachines(ctx, &s, s.HAGuests(node))
+	s = c.WithSpares(ctx, s)
 
 	reasons, s := obstacleReasons(s, forecast.NodeFailure(s, node), accept, func(subject string) bool { return subject != node })
 	loss := forecast.PlannedLoss(s, node)

@@ -15,7 +15,7 @@ import (
 // healthy, but no node may go down. Whether one particular node may go down is answered by NodeLoss and PlannedLoss.
 func Obstacles(s cluster.State) (all []cluster.Problem) {
 	for _, n := range s.Nodes {
-		if s.HasQuorum() && !n.Usable() {
+		if s.HasQuorum() && !n.Usable() && !s.IsOffAsSpare(n.Name) {
 			all = append(all, n.Problem())
 		}
 	}

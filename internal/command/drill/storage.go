@@ -106,7 +106,7 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 		Phases:   []Phase{},
 		Load:     &LoadResult{Limit: int64(o.Rate) << 20, Size: loadSize},
 	}
-	if err := operation.Refuse(what, o.reasons(s)); err != nil {
+	if err := operation.Refuse(what, o.reasons(c.WithSpares(ctx, s))); err != nil {
 		return nil, err
 	}
 

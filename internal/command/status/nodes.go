@@ -66,7 +66,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		if sshWorks := report.readPager(ctx, c, node); sshWorks {
 			report.readExporter(ctx, c.Nodes.Shell(node), node)
 			if node == r.SourceNode {
-				report.readAlertsFile(ctx, c.Nodes.Shell(node))
+				report.readAlertsFile(ctx, c, node)
 			}
 		}
 		return report, nil // the errors are in the report

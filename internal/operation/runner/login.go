@@ -80,6 +80,7 @@ func (l *Login) Work(r Request, operations []AnyOperation) Work {
 
 		c.Names = r.Nodes
 		c.Wait = r.Wait || job.Resumed
+		c.AlertsFile = r.AlertsFile
 		c.Job = job
 		c.OnEvent = onEvent
 		return operations[i].doJSON(ctx, c, r.Options)

@@ -85,6 +85,8 @@ func (o Operation[O]) Run(ctx context.Context, c Client, call Call[O]) (Result, 
 		Who:       Caller(),
 		Wait:      c.Cluster.Wait,
 		AtBoot:    o.AtBoot,
+
+		AlertsFile: c.Cluster.AlertsFile,
 	}
 	var host Host
 	if !call.Attached {

@@ -30,6 +30,8 @@ type Request struct {
 	Made      time.Time       `json:"made"`             // set by Start, by the clock of the node
 	Timeout   time.Duration   `json:"timeout"`
 
+	AlertsFile *operation.AlertsFile `json:"alertsFile,omitempty"`
+
 	// Input is data with secrets, and is never written to a disk. The first start of the unit reads and removes it, so an operation
 	// with Input cannot be resumed.
 	Input    []byte `json:"-"`
