@@ -21,7 +21,11 @@ func localAlertsFile(f *connectionFlags, conn connection, stderr io.Writer) *ope
 		hosts = append(hosts, n.Management.String())
 	}
 
-	r := connect.Run{Machine: &machine.Machine{Log: slog.New(slog.DiscardHandler)}, Redact: conn.redact}
+	r := connect.Run{
+		Machine:  &machine.Machine{Log: slog.New(slog.DiscardHandler)},
+		Commands: describeCopy(),
+		Redact:   conn.redact,
+	}
 	file, err := r.AlertsFile(hosts)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
