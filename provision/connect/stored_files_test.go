@@ -74,3 +74,27 @@ func TestAStoredPageKeepsItsLoginAndItsCA(t *testing.T) {
 		t.Errorf("the stored CA has not renewed the certificate (error %v)", err)
 	}
 }
+
+func TestAStoredInstanceOfANewMachineIsRemoved(t *testing.T) {
+	w := newWorld(t)
+	for path, f := range stored.Machine(t, "8f85599b/connect.tar.gz") {
+		if !strings.HasPrefix(path, machine.StateDir+"/stack/") {
+			w.write(path, f.Text, f.Mode)
+		}
+	}
+	w.SetUnit("quorate@pve", machine.UnitState{Exists: true, Enabled: true, Active: true})
+
+	i, err := w.newRun("").readInstance("pve")
+	must(t, err)
+	stored.WantWhole(t, []byte(w.read("/var/lib/quorate-connect/instance-pve.json")), i.record)
+	if len(i.flags.values(flagURL)) != 3 || i.token == "" {
+		t.Errorf("the instance lacks a URL or its token: %+v", i.flags)
+	}
+
+	w.remove("")
+	for _, path := range []string{machine.StateDir, "/etc/systemd/system/quorate@pve.service.d", "/etc/quorate/pve/password"} {
+		if w.Exists(path) {
+			t.Errorf("%s is left", path)
+		}
+	}
+}

@@ -3,12 +3,13 @@ package acceptance
 import (
 	"fmt"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/stored"
 )
 
-// The last release. The labs upgrade from it, and the benchmark compares with it.
 const (
-	lastVersion = "0.14.0"
-	lastCommit  = "24f8d7a6"
+	lastVersion = stored.LastVersion
+	lastCommit  = stored.LastCommit
 )
 
 // checkOut returns a directory with the source of a release. The release gets today's versions of the modules, because a module

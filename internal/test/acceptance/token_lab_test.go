@@ -25,7 +25,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 	startExporterWithAToken(t, w)
 	both := []*workstation{
 		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "docs/guides/token-by-hand.md"),
-		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, lastCommit), "README.md"),
+		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, lastCommit), "docs/guides/token-by-hand.md"),
 	}
 	for _, p := range both {
 		p.awaitSeries(t, `count(ceph_osd_up == 1) == 3 and on () quorate_remote_up == 1 unless on () ALERTS`)

@@ -21,25 +21,31 @@ const (
 	crashesAfter  = 111
 )
 
-// TestLabUpgradeOfATokenLosesNoAlert sets up 0.14.0 by the steps of its manual, lets alerts fire, and upgrades it in both ways.
+// TestLabUpgradeOfATokenLosesNoAlert sets up the last release by the steps of its manual, lets alerts fire, and upgrades it.
 func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	released := checkOut(t, lastCommit)
 	runIn(t, released, `go build -o quorate ./cmd/quorate; touch "$0"`)
 
-	for name, upgrade := range map[string]func(*connectSite, *testing.T){
-		"by hand": (*connectSite).upgradeByHand,
-		"connect": (*connectSite).upgradeWithConnect,
+	for _, tt := range []struct {
+		name             string
+		install, upgrade func(*connectSite, *testing.T)
+	}{
+		{"by hand", (*connectSite).installByHand, (*connectSite).upgradeByHand},
+		{"takeover", (*connectSite).installByHand, (*connectSite).upgradeWithConnect},
+		{"connect", (*connectSite).installWithConnect, (*connectSite).upgradeWithConnect},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			s := newConnectSite(t, debian12)
-			box := s.installByHand(t, released)
+			box := s.prepareRelease(t, released)
+			tt.install(s, t)
+			s.until(t, "the first scrape", `promtool query instant http://localhost:9090 'pve_up{id="qemu/110"}' | grep -q '=> 1'`)
 			s.causeAlerts(t, box)
 			before := s.firingSince(t)
 
 			s.mustType(t, "make install PROGRAM=/program")
-			upgrade(s, t)
+			tt.upgrade(s, t)
 			s.sh(t, `cmp /root/quorate/alerts/core.yaml /etc/prometheus/core.yaml; cmp /program /proc/"$(systemctl show -P MainPID quorate@pve)"/exe`)
 
 			// This message takes longer than that about the end of an alert.
@@ -52,14 +58,33 @@ func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 	}
 }
 
-// installByHand follows chapter 1 of the manual of 0.14.0, with the source and the program in a directory. It returns the user's mailbox.
-func (s *connectSite) installByHand(t *testing.T, source string) *mailbox {
+// prepareRelease copies a directory with the source and the program of a release to the machine. It returns the user's mailbox.
+func (s *connectSite) prepareRelease(t *testing.T, source string) *mailbox {
 	t.Helper()
 	for node, vmid := range []int{crashesBefore, crashesAfter} {
 		if err := s.cluster.AddVM(pvesim.Guest{VMID: vmid, Node: node + 1, Name: fmt.Sprint("web", node), OnBoot: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
+	box := &mailbox{}
+	mailserver.Server{Receive: box.receive}.StartOn(t, s.listen(t, otherAddress+":587"))
+	outputOf(t, "cp", "-r", source, "/proc/"+s.leader+"/root/root/released")
+	return box
+}
+
+// installWithConnect follows the README of the release.
+func (s *connectSite) installWithConnect(t *testing.T) {
+	t.Helper()
+	address := "smtp://" + otherAddress + ":587/?from=monitor@example.com&to=admin@example.com&usestarttls=no"
+	s.do(t, nodes.WriteFile("/root/notify", "0600", []byte(address+"\n")))
+	s.sh(t, "make -C /root/released install PROGRAM=./quorate")
+	s.mustType(t, "quorate connect pve1 --notify /root/notify")
+}
+
+// installByHand follows the guide of the release for a token.
+func (s *connectSite) installByHand(t *testing.T) {
+	t.Helper()
 	s.cluster.AddUser("monitor@pve", "")
 	if err := s.cluster.Grant("/", "monitor@pve", "PVEAuditor"); err != nil {
 		t.Fatal(err)
@@ -68,10 +93,6 @@ func (s *connectSite) installByHand(t *testing.T, source string) *mailbox {
 	if err != nil {
 		t.Fatal(err)
 	}
-
-	box := &mailbox{}
-	mailserver.Server{Receive: box.receive}.StartOn(t, s.listen(t, otherAddress+":587"))
-	outputOf(t, "cp", "-r", source, "/proc/"+s.leader+"/root/root/released")
 
 	// Alertmanager's gossip would need a private address and a default route.
 	s.sh(t, `echo 'ARGS="--cluster.listen-address="' >/etc/default/prometheus-alertmanager
@@ -97,8 +118,6 @@ end
 cat examples/alertmanager.yml alerts/core-inhibit-rules.yml >/etc/prometheus/alertmanager.yml
 sed -i 's/mail.example.com/`+otherAddress+`/; s/# require_tls/require_tls/' /etc/prometheus/alertmanager.yml
 systemctl restart prometheus prometheus-alertmanager`)
-	s.until(t, "the first scrape", `promtool query instant http://localhost:9090 'pve_up{id="qemu/110"}' | grep -q '=> 1'`)
-	return box
 }
 
 // causeAlerts returns when a message has come for each of four faults. CephHealthError fires only with more than a minute of data, and
@@ -165,7 +184,7 @@ func wantSameAlerts(t *testing.T, before, after map[string]time.Time) {
 // upgradeByHand takes the steps of docs/upgrade.md after `make install`.
 func (s *connectSite) upgradeByHand(t *testing.T) {
 	t.Helper()
-	s.sh(t, `chmod 600 /etc/quorate/pve/token; chmod 711 /etc/quorate/pve; systemctl restart 'quorate@*'`)
+	s.sh(t, `systemctl restart 'quorate@*'`)
 
 	runsForFiveMinutes := fmt.Sprint("quorate_core_metrics_version offset 5m == ", collector.CoreMetricsVersion)
 	poll := testkit.Poll{Every: time.Second, Limit: 2 * patience}

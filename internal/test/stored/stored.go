@@ -3,6 +3,7 @@
 // Each folder of testdata is named after a commit, whose code has written its files: in a lab, or on the simulator. People write alerts
 // files, so those are examples of that commit, as is e515c1a/cluster.yaml. A file state-*.json is the faults.0 of a node without its first
 // line. by-hand.tar.gz and connect.tar.gz have the files of one machine, before and after `quorate connect`.
+// That of 8f85599b is from a new Debian 12, on which the command has installed Prometheus and Alertmanager.
 // Never write a file again with newer code. The keys protect nothing.
 //
 // Saved plans of the formats 1 and 2, the first format of a shutdown, and a merged alertmanager.yml are beside their tests.

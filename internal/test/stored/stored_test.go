@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -53,5 +54,18 @@ func TestALostOrChangedValueIsFound(t *testing.T) {
 	}
 	if got := lostValues("", stored, read); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+// The first change after a release makes it the one that the labs upgrade from, and whose files must open.
+func TestTheLastReleaseIsThatOfTheChangelog(t *testing.T) {
+	changelog, err := os.ReadFile("../../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	released := regexp.MustCompile(`(?s)\n## Unreleased\n.*?\n## ([0-9.]+)`).FindSubmatch(changelog)
+	if released != nil && string(released[1]) != LastVersion {
+		t.Errorf("set LastVersion to %q and LastCommit to its commit, and add the files that it stores", released[1])
 	}
 }

@@ -121,6 +121,7 @@ func isReleasedCore(text []byte) bool {
 		"8ad626ae1ff80caf08873ffb08aad03824d9169dacef20fcfdfcc0fe6a9c6887", // 0.13.0
 		"97cf8d327744b69b10726c79dc4819c72ea98dc2175b77691a65712f6bb1e6d4", // 0.14.0
 		"97415d862feedd3a880d2d1a65ec03732abb302d919f2fa068ad3bdd93a65bd0", // 0.14.0, with a later repair
+		"205b7ff877ac9a526eef416bcfbd1cc098faae468f1a680f2098b7b97ef9e7eb", // 0.15.0
 	}, checksum(text))
 }
 

@@ -65,3 +65,20 @@ func TestAStoredSetupKeepsItsAddressesAndItsCluster(t *testing.T) {
 		t.Error("core.yaml is not the shipped one")
 	}
 }
+
+// A run of 0.15.0 has installed both programs, with a login for Alertmanager.
+const storedInstalled = "8f85599b/connect.tar.gz"
+
+func TestAStoredInstallationKeepsItsLoginAndItsAddresses(t *testing.T) {
+	const passwordFile = "/etc/prometheus/quorate-alertmanager.password"
+	d := storedDebian(t, storedInstalled)
+	password := d.read(passwordFile)
+
+	plan := d.connect(d.cluster("lab", 9931))
+	wantNoText(t, plan, "you have edited", "quorate@home.pem", "replace /")
+	wantText(t, d.read(alertmanagerYML), "ntfy.sh/k7Qw2xVb9LmZ", "http://192.0.2.90:9/beat")
+	wantText(t, d.read(prometheusYML), "job_name: quorate@home", "job_name: quorate@lab", passwordFile)
+	if d.read(passwordFile) != password || d.read(coreYAML) != shippedCore() {
+		t.Error("Alertmanager has another password, or core.yaml is not the shipped one")
+	}
+}
