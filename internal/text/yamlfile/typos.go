@@ -68,7 +68,6 @@ func findTypo(text string, reportedLine int, reported error) *Error {
 	return nil
 }
 
-
 // isBareTemplate reports whether a node is {{ TEXT }}, which YAML reads as a mapping whose key is a mapping.
 func isBareTemplate(n *yaml.Node) bool {
 	return n.Kind == yaml.MappingNode && n.Style&yaml.FlowStyle != 0 && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode
