@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"mime"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -163,6 +164,11 @@ func showInDiscord(_ *http.Request, body []byte) (string, error) {
 // showInNtfy follows "Message templating" and "Limitations" of ntfy's documentation. The parameters t and m are Go templates for the JSON
 // of the body, which may have 32 KB. The message may have 4,096 bytes, and is plain text.
 func showInNtfy(r *http.Request, body []byte) (string, error) {
+	if r.FormValue("tpl") == "" { // the body is the text
+		title, err := new(mime.WordDecoder).DecodeHeader(r.Header.Get("Title"))
+		return title + "\n" + string(body), errors.Join(err, checkLength("the title", title, 250), checkLength("the text", string(body), 4096))
+	}
+
 	var data map[string]any // ntfy knows no schema
 	if err := json.Unmarshal(body, &data); err != nil || r.FormValue("tpl") != "yes" || len(body) > 32<<10 {
 		return "", errors.Join(err, errors.New("want tpl=yes, and at most 32 KB of JSON"))

@@ -58,7 +58,7 @@ func newConnectSite(t *testing.T, release string) *connectSite {
 	}
 
 	s := &connectSite{}
-	s.booted = bootRoot(t, outputOf(t, source+"/.ci/new-debian", release), "monitor", exec.Command,
+	s.booted = bootWith(t, surviveReboots, outputOf(t, source+"/.ci/new-debian", release), "monitor", exec.Command,
 		"--private-network", "--resolv-conf=off", "--timezone=off",
 		"--bind-ro="+source+":/root/quorate",
 		"--bind-ro="+program(t)+":/program",
@@ -106,20 +106,36 @@ func (s *connectSite) plugIn(t *testing.T) {
 	s.lan = strconv.Itoa(holder.Process.Pid)
 
 	hosts := fmt.Sprintf("127.0.0.1 localhost\n::1 localhost\n127.0.1.1 monitor\n%s ntfy.sh\n", ntfyAddress)
+	for node := 1; node <= 3; node++ {
+		hosts += fmt.Sprintf(nodeAddress+" pve%[1]d\n", node)
+	}
+	s.do(t, nodes.WriteFile("/etc/hosts", "0644", []byte(hosts)))
+	s.addCable(t)
+}
+
+// reboot restarts the machine. Its network comes after its services.
+func (s *connectSite) reboot(t *testing.T) {
+	t.Helper()
+	_ = s.rootCommand(t.Context(), "systemctl", "reboot").Run() // the reboot can kill it
+	s.leader = s.awaitBoot(t, s.leader)
+	s.addCable(t)
+}
+
+// addCable gives the machine and the others their addresses.
+func (s *connectSite) addCable(t *testing.T) {
+	t.Helper()
 	addresses := []string{otherAddress, ntfyAddress}
 	for node := 1; node <= 3; node++ {
-		address := fmt.Sprintf(nodeAddress, node)
-		addresses = append(addresses, address)
-		hosts += fmt.Sprintf("%s pve%d\n", address, node)
+		addresses = append(addresses, fmt.Sprintf(nodeAddress, node))
 	}
 
-	script := "ip link set lo up; ip link add lan up type veth peer name eth0 netns " + s.leader
+	// The kernel removes the cable of the last boot only after a while.
+	script := "ip link set lo up; ip link delete lan 2>/dev/null || true; ip link add lan up type veth peer name eth0 netns " + s.leader
 	for _, address := range addresses {
 		script += "; ip address add " + address + "/24 dev lan"
 	}
 	outputOf(t, "nsenter", "--target", s.lan, "--net", "sh", "-ec", script)
 	s.sh(t, "ip address add "+monitorAddress+"/24 dev eth0; ip link set eth0 up; : >/etc/resolv.conf")
-	s.do(t, nodes.WriteFile("/etc/hosts", "0644", []byte(hosts)))
 }
 
 // startCluster simulates three nodes with Ceph. vm:102 and vm:105 run on pve3.
