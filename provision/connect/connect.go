@@ -115,6 +115,7 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		PageURL:          t.page.url,
 		CA:               t.page.CA,
 		Password:         t.page.Password,
+		AlertsFiles:      t.alertsFiles(),
 		Notify:           r.Notify,
 		Heartbeat:        r.Heartbeat,
 		IsGuest:          r.seemsToBeGuest(ctx, t.cluster),

@@ -72,6 +72,7 @@ func (s *Stack) bundleSettings() (bundle.Settings, error) {
 		ca, password := s.loginFiles(c)
 		entry.CAFile = s.m.Path(ca.Path)
 		entry.PasswordFile = s.m.Path(password.Path)
+		entry.AlertsFile = s.alertsPath(c)
 		entry.ServerName = ""
 		entry.User = ""
 		labels := map[string]string{}
@@ -139,8 +140,11 @@ func (s *Stack) planBundle(ctx context.Context, settings bundle.Settings) ([]eng
 		}
 		return settings.Write(dir)
 	})
-	if old.Stored {
+	if old.Stored && !s.hasRuleKeys() {
 		return []engine.Change{c}, nil
+	}
+	if old.Stored {
+		return []engine.Change{c}, s.checkRules(ctx, content.Rules[alerts.CoreFile])
 	}
 
 	c.Action = engine.Create

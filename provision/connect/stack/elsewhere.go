@@ -2,7 +2,6 @@ package stack
 
 import (
 	"fmt"
-	"io/fs"
 	"net"
 	"path"
 	"regexp"
@@ -51,7 +50,7 @@ func (s *Stack) filesForPrometheus() (files []machine.File, entries string, err 
 		return path.Join(forPrometheus, name)
 	}
 
-	core, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	core, err := s.coreText()
 	if err != nil {
 		return nil, "", err
 	}

@@ -222,7 +222,11 @@ func (s *Stack) prometheusAdvice(isEdited bool) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	notes := s.heartbeatAdvice(loaded.OwnRules)
+	notes, err := s.alertsFileAdvice()
+	if err != nil {
+		return nil, err
+	}
+	notes = append(notes, s.heartbeatAdvice(loaded.OwnRules)...)
 	svc := s.prometheus
 	if svc.owner != theirs || !isEdited {
 		return notes, nil

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io/fs"
 	"path"
 	"slices"
 
@@ -127,19 +126,22 @@ func isReleasedCore(text []byte) bool {
 
 // coreFile returns the core to write. If the user has edited their copy, it returns a note instead.
 func (s *Stack) coreFile(ctx context.Context) (files []machine.File, notes []engine.Change, err error) {
-	shipped, err := fs.ReadFile(alerts.Core(), alerts.CoreFile)
+	wanted, err := s.coreText()
 	if err != nil {
 		return nil, nil, err
 	}
 	file := s.want.CoreFile
 	old, err := s.m.Read(file)
-	if err != nil || bytes.Equal(old, shipped) {
+	if err != nil || bytes.Equal(old, wanted) {
 		return nil, nil, err
 	}
 
 	isEdited := old != nil && !s.journal.hasWritten(file, old) && !isReleasedCore(old)
 	if isEdited && !s.settings.ReplaceRules {
 		note := file + " stays, because you have edited it; it may lack newer alerts. --replace-rules replaces it, and keeps a copy"
+		if s.hasRuleKeys() {
+			note += ". Until then, changes of for, severity, labels and groups in an alerts file have no effect"
+		}
 		return nil, []engine.Change{machine.Note(file, note)}, nil
 	}
 	if isEdited {
@@ -152,21 +154,10 @@ func (s *Stack) coreFile(ctx context.Context) (files []machine.File, notes []eng
 				"and run this again", file)
 		}
 	}
-	if err := s.checkRules(ctx, shipped); err != nil {
+	if err := s.checkRules(ctx, wanted); err != nil {
 		return nil, nil, err
 	}
-	return []machine.File{s.prometheusInput(file, shipped)}, nil, nil
-}
-
-// checkRules refuses a Prometheus that is too old for the core. It would load no rule file at all.
-func (s *Stack) checkRules(ctx context.Context, text []byte) error {
-	if s.prometheus.owner != theirs {
-		return nil
-	}
-	if err := s.checkWithTool(ctx, s.prometheus, text, "check", "rules"); err != nil {
-		return fmt.Errorf("your Prometheus cannot load the alerts of Quorate: upgrade it to 2.42 or newer (%.300w)", err)
-	}
-	return nil
+	return []machine.File{s.prometheusInput(file, wanted)}, nil, nil
 }
 
 func (s *Stack) prometheusInput(file string, text []byte) machine.File {

@@ -40,6 +40,8 @@ type Settings struct {
 	CA       []byte // of the exporter's certificate, as PEM
 	Password string // of secure.User
 
+	AlertsFiles map[string]string // the paths of the exporters' alerts files, by cluster; for any other, that of the last run stays
+
 	Notify       []string // the values of --notify; without any, the addresses of the last run stay
 	Heartbeat    string   // "" keeps that of the last run, and "none" removes it
 	IsGuest      bool     // this machine can fail with the cluster
@@ -145,6 +147,9 @@ func (s *Stack) chooseSetup(ctx context.Context) error {
 	c.PageURL = s.settings.PageURL
 	c.CA = string(s.settings.CA)
 	c.Password = s.settings.Password
+	for i, c := range s.want.Clusters {
+		s.want.Clusters[i].AlertsFile = cmp.Or(s.settings.AlertsFiles[c.Name], c.AlertsFile)
+	}
 
 	s.want.PrometheusConfig = s.prometheus.editedConfig()
 	s.want.AlertmanagerConfig = s.alertmanager.editedConfig()

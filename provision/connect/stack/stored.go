@@ -52,6 +52,8 @@ type cluster struct {
 	CA       string `json:"ca"`
 	Password string `json:"password"`
 
+	AlertsFile string `json:"alerts_file,omitempty"`
+
 	InBundle *bundle.Cluster `json:"in_bundle,omitempty"` // its entry in the user's bundle before the first run
 }
 
