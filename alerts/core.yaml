@@ -954,10 +954,13 @@ groups:
       # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself,
       # or was started again without its flags, so that it reads no cluster.
       # The value is -2 if the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk.
+      # It is -3 if the token of that exporter does not work, and -4 if it does not trust a certificate.
       # The last two lines add up shorter outages that follow each other. One outage gives them at most 8 samples.
       - alert: ClusterUnreachable
         expr: |
-          max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
+          max by (cluster) (0 * quorate_remote_up - 3 and on (cluster, instance) quorate_remote_urls_failed{reason=~"token|token_file"}
+            or 0 * quorate_remote_up - 4 and on (cluster, instance) quorate_remote_urls_failed{reason="certificate"}
+            or quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) - 2 unless on (instance) pve_cluster_quorum
             or 0 * last_over_time(pve_cluster_quorum[1d]) - 2 unless on () pve_cluster_quorum) <= 0
@@ -968,18 +971,29 @@ groups:
         annotations:
           summary: >-
             {{ if eq $value -2.0 }}Prometheus has no data of the cluster
+            {{- else if eq $value -3.0 }}The API token of the exporter is rejected or missing
+            {{- else if eq $value -4.0 }}The exporter does not trust the certificate of the API
             {{- else if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
           description: >-
             {{ if eq $value -2.0 -}}
             Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored.
             First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.
+            {{- else if lt $value -2.0 -}}
+            The cluster may work, but is not monitored.
+            {{ if eq $value -3.0 }}The exporter's token was deleted, has expired, lacks a permission, or cannot be read.
+            Nodes also reject it while pve-cluster does not run.
+            {{- else }}The certificate of a node has changed or expired, or the exporter lacks its CA.{{ end }}
+            {{- with printf "quorate_remote_urls_failed{cluster=%q, reason='no_answer'}" (or $labels.cluster "") | query }}
+            Other nodes do not answer at all: {{ . | first | value }}.{{ end }}
+            First step: Open the exporter's status page, which has the error and the repair.
+            {{- if eq $value -3.0 }} `quorate connect` on its machine replaces a token that it has created.{{ end }}
             {{- else if lt $value 0.0 -}}
             The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
             First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster if you have several.
             Or start its container. If it runs, see the page Targets of Prometheus.
             {{- else -}}
             The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is unknown.
-            A certificate, password or token can also be the cause: see the page Targets of Prometheus, or with a token the exporter's status page.
+            With the package, a certificate or a password can also be the cause: see the page Targets of Prometheus.
             First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md

@@ -18,7 +18,7 @@ var coreVersion = NewGauge(metricname.CoreMetricsVersion,
 func coreFamilies() []*Family {
 	return []*Family{
 		coreVersion, nodeDown, nodeCorosyncDown, osdDown, osdsKnown, cephCheckRaised, guestDown, guestExcused, failoverFailed,
-		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown, unexpectedBoot,
+		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown, unexpectedBoot, remoteOutage,
 	}
 }
 
@@ -32,6 +32,8 @@ type CoreMetrics struct {
 	osds    *faults.OSDWatch
 	ceph    cephMemory
 	outages *faults.OutageWatch
+
+	remoteUpAt time.Time // when quorate_remote_up was last 1
 
 	downSince map[string]time.Time     // since when quorate_guest_down is 1, by the ID of the guest
 	excuses   map[string]faults.Reason // why quorate_guest_down is 0 for a guest that is off, by its ID
@@ -49,6 +51,7 @@ func (j *CoreMetrics) Observe(m *Metrics, now time.Time, f MetricSet, tracked *f
 	defer j.mu.Unlock()
 
 	m.Add(coreVersion, CoreMetricsVersion)
+	j.addRemoteOutage(m, now, f)
 	m.addNodesDown(f)
 	m.addCephChecks(f)
 	m.addFailedFailovers(f)

@@ -99,6 +99,7 @@ func (s *PVESource) readStatus(ctx context.Context, m *Metrics) (pve.Members, er
 	}
 	members, quorum, err := s.Remote.Quorum(ctx)
 	m.addRemote(members, quorum)
+	m.addURLFaults(err)
 	return members, err
 }
 

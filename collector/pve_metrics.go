@@ -119,7 +119,7 @@ func pveClusterFamilies() []*Family {
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
 		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestPool, guestStatus,
 		pveStorageInfo, pveStorageShared, pveLockState,
-		remoteUp, remoteNodeUp, remoteVotes, remoteConfiguredVotes, sourceNodeFailed, trustedCAExpires,
+		remoteUp, remoteURLsFailed, remoteNodeUp, remoteVotes, remoteConfiguredVotes, sourceNodeFailed, trustedCAExpires,
 	}, pveNumbers.families, logFamilies())
 }
 

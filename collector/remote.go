@@ -13,6 +13,9 @@ import (
 var (
 	remoteUp = NewGauge(metricname.RemoteUp,
 		"1 if a URL of the API answers and accepts the token, else 0. Only from an exporter that is not on a node.")
+	remoteURLsFailed = NewGauge("quorate_remote_urls_failed",
+		"Number of URLs of the API that fail for a reason: token (rejected), token_file, certificate, no_answer or other. Only while quorate_remote_up is 0.",
+		"reason")
 	remoteNodeUp = NewGauge("quorate_remote_node_up",
 		"1 if a node with quorum reports this node as online, else 0. Only from an exporter that is not on a node. Absent without quorum.", "node")
 	remoteVotes = NewGauge("quorate_remote_votes",
@@ -36,6 +39,32 @@ func (m *Metrics) addRemote(members pve.Members, quorum pve.Bool) {
 	}
 }
 
+// A urlFaults is the error of a request for which all URLs have failed.
+type urlFaults interface {
+	error
+	CountFaults() map[pve.AccessFault]int
+}
+
+// addURLFaults adds why no URL works, if err says that.
+func (m *Metrics) addURLFaults(err error) {
+	if all, ok := errors.AsType[urlFaults](err); ok {
+		for fault, urls := range all.CountFaults() {
+			m.Add(remoteURLsFailed, float64(urls), string(fault))
+		}
+	}
+}
+
+// ownAccessFault returns the fault of the exporter's token or trust for which it reads no node, or "".
+func (f MetricSet) ownAccessFault() pve.AccessFault {
+	urls := f.By(remoteURLsFailed.Name, "reason")
+	for _, fault := range pve.FaultsOfClient() {
+		if urls[string(fault)] > 0 {
+			return fault
+		}
+	}
+	return ""
+}
+
 // addRemoteErrors marks in the state of a remote exporter what the API has not delivered. Its metrics alone look like those of a cluster
 // without Ceph, or without the guests that the token may not see.
 func (s *Scrape) addRemoteErrors(state *cluster.State, f MetricSet) {
@@ -44,6 +73,9 @@ func (s *Scrape) addRemoteErrors(state *cluster.State, f MetricSet) {
 	if !answers && apiErr != nil {
 		state.Unread[cluster.PartQuorum] = fmt.Errorf("no node answers: %w", apiErr)
 		s.addLastAnswer(state, apiErr)
+		if state.AccessFault = f.ownAccessFault(); state.AccessFault != "" {
+			state.Unread[cluster.PartQuorum] = apiErr
+		}
 	}
 	if f.By(metricname.SourceUp, "source")["pve"] != 1 && apiErr != nil {
 		state.Guests = nil
@@ -68,8 +100,8 @@ type urlError interface {
 	IsSilent() bool
 }
 
-// addLastAnswer adds what is remembered to a state in which no node answers. A cluster that has answered before and is silent now gets no
-// advice about its URLs. One that refuses the token or has another certificate does.
+// addLastAnswer adds what is remembered to a state in which no node is read. A cluster that has answered before and is silent now gets no
+// advice about its URLs.
 func (s *Scrape) addLastAnswer(state *cluster.State, apiErr error) {
 	if s.lastAnswer == nil {
 		return

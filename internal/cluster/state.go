@@ -90,7 +90,9 @@ type State struct {
 	Undecided    []int // the VMIDs of guests that are off, and of which the tracker of faults cannot say that they may be
 
 	QuorumAt   time.Time   // when a node last answered with quorum; zero if that is unknown
-	LastAnswer *LastAnswer // set only while no node answers, and if one has before
+	LastAnswer *LastAnswer // set only while no node is read, and if one was before
+	// AccessFault is one of pve.FaultsOfClient, if that is why no node is read. The cluster may work then.
+	AccessFault pve.AccessFault
 
 	// Only `quorate status` fills the next fields.
 	Undelivered []Undelivered

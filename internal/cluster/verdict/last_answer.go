@@ -29,6 +29,24 @@ func LastAnswerOf(s cluster.State) cluster.LastAnswer {
 	return last
 }
 
+// accessProblems is for a state with an AccessFault. It returns that fault of the exporter, and the error of each URL with its repair.
+func accessProblems(s cluster.State) []cluster.Problem {
+	fault := cluster.Problem{Code: cluster.ClusterUnreachable, Severity: cluster.Critical, Subject: "exporter"}
+	switch s.AccessFault {
+	case pve.TokenUnreadable:
+		fault.Text = "the exporter cannot read its API token"
+	case pve.CertificateUntrusted:
+		fault.Text = "the exporter does not trust the certificate of the API"
+	default:
+		fault.Text = "the API token of the exporter is rejected"
+	}
+	fault.Next = "no fault of the cluster is reported until that is repaired: run `quorate connect` again, or follow the advice below"
+
+	unread := cluster.Problem{Code: fault.Code, Severity: cluster.Unknown, Subject: fault.Subject, Cause: fault.AsCause()}
+	unread.Text = "the state of the cluster: " + s.Unread[cluster.PartQuorum].Error()
+	return []cluster.Problem{fault, unread}
+}
+
 // unreachableProblems is for a state with a LastAnswer. It returns the problem that no node answers, the guests that ran before, and the
 // error.
 func unreachableProblems(s cluster.State) []cluster.Problem {

@@ -66,6 +66,9 @@ func Of(s cluster.State) Health {
 
 // ownProblems returns the problems that the state shows, before the alerts of the pager are merged in.
 func ownProblems(s cluster.State) []cluster.Problem {
+	if s.AccessFault != "" {
+		return append(accessProblems(s), hardwareProblems(s)...)
+	}
 	if s.LastAnswer != nil {
 		return append(unreachableProblems(s), hardwareProblems(s)...)
 	}

@@ -12,6 +12,8 @@ import (
 type lastAnswer struct {
 	cluster.LastAnswer
 	When string
+
+	isExportersFault bool // nothing suggests that a guest has stopped
 }
 
 // newLastAnswer returns nil while a node answers.
@@ -20,7 +22,7 @@ func newLastAnswer(s cluster.State) *lastAnswer {
 		return nil
 	}
 	at := s.LastAnswer.At
-	return &lastAnswer{*s.LastAnswer, human.ExactClock(at, s.At) + ", " + ago(float64(at.Unix()), s.At).Text}
+	return &lastAnswer{*s.LastAnswer, human.ExactClock(at, s.At) + ", " + ago(float64(at.Unix()), s.At).Text, s.AccessFault != ""}
 }
 
 // RunbookOf returns the path of the runbook of a problem.
@@ -28,20 +30,23 @@ func (lastAnswer) RunbookOf(p cluster.PastProblem) string {
 	return runbookOf(cluster.Problem{Code: p.Code})
 }
 
-// pastCondition is the state of a guest while no node answers.
-func pastCondition(g cluster.LastSeen) verdict.Condition {
-	if g.Ran {
-		return verdict.Condition{Severity: cluster.Unknown, Text: "may be off"}
+// pastCondition is the state of a guest while no node is read.
+func (l lastAnswer) pastCondition(g cluster.LastSeen) verdict.Condition {
+	switch {
+	case !g.Ran:
+		return verdict.Condition{Text: "was off"}
+	case l.isExportersFault:
+		return verdict.Condition{Severity: cluster.Unknown, Text: "was running"}
 	}
-	return verdict.Condition{Text: "was off"}
+	return verdict.Condition{Severity: cluster.Unknown, Text: "may be off"}
 }
 
 // guestTable lists the guests of the last answer.
 func (l lastAnswer) guestTable(guests []cluster.LastSeen) table {
 	t := table{Title: "Guests", Columns: []string{"Guest", "Node", "State"}, Filters: []string{"Node", "State"}, Unknown: true}
-	t.Note = "Unknown: no node answers. These are the guests and their nodes at " + l.When + "."
+	t.Note = "Unknown: the exporter reads no node. These are the guests and their nodes at " + l.When + "."
 	for _, g := range guests {
-		t.Rows = append(t.Rows, []cell{number(g.Guest().String(), float64(g.VMID)), plain(g.Node), condition(pastCondition(g))})
+		t.Rows = append(t.Rows, []cell{number(g.Guest().String(), float64(g.VMID)), plain(g.Node), condition(l.pastCondition(g))})
 	}
 	return t
 }
@@ -54,7 +59,7 @@ func (l lastAnswer) diagram(guests []cluster.LastSeen) diagram {
 		if !slices.Contains(names, g.Node) {
 			names = append(names, g.Node)
 		}
-		onNode[g.Node] = append(onNode[g.Node], mark{Name: g.Guest().String(), Condition: pastCondition(g), table: "#guests", column: "Guest"})
+		onNode[g.Node] = append(onNode[g.Node], mark{Name: g.Guest().String(), Condition: l.pastCondition(g), table: "#guests", column: "Guest"})
 	}
 
 	d := diagram{Dense: len(guests) > maxNamedGuests || len(names) > maxNamedNodes}

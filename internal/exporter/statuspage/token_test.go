@@ -64,7 +64,7 @@ func TestOnlyAURLThatHasNeverWorkedIsDoubted(t *testing.T) {
 	smallCluster().play(t, func(s *site) {
 		accept := s.Inject(pvesim.Rule{Path: "/cluster/*", Status: http.StatusUnauthorized, Reason: "invalid token value!"})
 		s.run(time.Minute)
-		s.wantHeader("lab: NOT HEALTHY", "correct the token of the exporter", "Last known state")
+		s.wantHeader("lab: NOT MONITORED", "correct the token of the exporter", "Last known state")
 		accept()
 
 		s.loseQuorum()

@@ -41,7 +41,8 @@ type view struct {
 	Charts        []history.Chart
 	Lists         []table
 
-	disks []cluster.Disk
+	disks       []cluster.Disk
+	lacksAccess bool // the exporter reads no node, because of its token or a certificate
 }
 
 // Headline returns the Verdict, after a fault of the monitoring.
@@ -55,6 +56,8 @@ func (v view) Headline() string {
 // Verdict returns the words of the headline about the cluster.
 func (v view) Verdict() string {
 	switch {
+	case v.lacksAccess:
+		return "NOT MONITORED"
 	case len(v.Problems) > 0:
 		return "NOT HEALTHY"
 	case v.AlertsLoading:
@@ -116,6 +119,7 @@ func newView(s cluster.State, f collector.MetricSet, day history.Day, dayErr err
 	s.RootUse = withOwnValue(latest.RootUse, f, s, metricname.RootUsedRatio)
 	found := verdict.Of(s)
 	v := view{Node: s.SourceNode, Cluster: s.Name, Remote: s.Remote, At: s.At, Problems: found.Problems, disks: s.Disks}
+	v.lacksAccess = s.AccessFault != ""
 	losses := forecast.Losses(s)
 	for _, p := range found.Risks {
 		// No exporter can read the files of another node, and no user can change that. The tile "Node loss" still says "unknown".

@@ -40,6 +40,7 @@ type refusedCertificate struct {
 func (t trust) examine(ctx context.Context, f *Failure) {
 	fileCAs, err := t.readFile(context.WithoutCancel(ctx))
 	if err != nil {
+		f.lacksCAs = true
 		f.Cause = "the file of --pve.ca-file cannot be used: " + err.Error()
 		f.advice = toDo("make it a readable copy of " + clusterCAFile + " from a node; for certificates of a public CA, leave out --pve.ca-file")
 		return

@@ -20,6 +20,7 @@ type Failure struct {
 	advice      advice
 	certificate *refusedCertificate // nil unless that is the cause
 	lacksToken  bool                // its file cannot be read, so no request was sent
+	lacksCAs    bool                // the CA file cannot be used
 	client      *pve.Client
 	err         error
 }
@@ -47,6 +48,21 @@ func (f *Failure) IsSilent() bool {
 		return true
 	}
 	return request.Status >= http.StatusBadGateway && request.Status <= http.StatusGatewayTimeout
+}
+
+func (f *Failure) fault() pve.AccessFault {
+	_, isUntrusted := errors.AsType[*pve.UntrustedError](f)
+	switch {
+	case f.lacksToken:
+		return pve.TokenUnreadable
+	case pve.IsKind(f, pve.Unauthorized), pve.IsKind(f, pve.Forbidden):
+		return pve.TokenRejected
+	case isUntrusted, f.lacksCAs:
+		return pve.CertificateUntrusted
+	case f.IsSilent():
+		return pve.NoAnswer
+	}
+	return pve.OtherAccessFault
 }
 
 // hasReply reports whether a server has answered, so its certificate was accepted.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -18,6 +19,15 @@ func (all failures) Error() string {
 
 // WithRepair is the text for the status page. It has no fingerprints, which are long and only the last resort.
 func (all failures) WithRepair() string { return all.describeFirst(failures.causesAndRepairs) }
+
+// CountFaults returns the number of URLs with each fault.
+func (all failures) CountFaults() map[pve.AccessFault]int {
+	counts := map[pve.AccessFault]int{}
+	for _, f := range all {
+		counts[f.fault()]++
+	}
+	return counts
+}
 
 // describeFirst describes the first failures, and counts all if there are more.
 func (all failures) describeFirst(describe func(failures) string) string {

@@ -83,9 +83,27 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			alert:   "ClusterUnreachable",
 			summary: "No node of the cluster answers",
 			description: "The nodes of the cluster are off or cannot be reached, or all their exporters are stopped. The state of the guests is " +
-				"unknown. A certificate, password or token can also be the cause: see the page Targets of Prometheus, " +
-				"or with a token the exporter's status page. " +
+				"unknown. With the package, a certificate or a password can also be the cause: see the page Targets of Prometheus. " +
 				"First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.",
+		},
+		{
+			name:    "the token is rejected",
+			fault:   coreCase{Remote: true, Series: []string{`1 quorate_remote_up = 0`, `1 quorate_remote_urls_failed{reason="token"} = 3`}},
+			alert:   "ClusterUnreachable",
+			summary: "The API token of the exporter is rejected or missing",
+			description: "The cluster may work, but is not monitored. The exporter's token was deleted, has expired, lacks a permission, " +
+				"or cannot be read. Nodes also reject it while pve-cluster does not run. First step: Open the exporter's status page, " +
+				"which has the error and the repair. `quorate connect` on its machine replaces a token that it has created.",
+		},
+		{
+			name: "a certificate is not trusted, and two nodes are silent",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 quorate_remote_up = 0`, `1 quorate_remote_urls_failed{reason="certificate"} = 1`, `1 quorate_remote_urls_failed{reason="no_answer"} = 2`,
+			}},
+			alert:   "ClusterUnreachable",
+			summary: "The exporter does not trust the certificate of the API",
+			description: "The cluster may work, but is not monitored. The certificate of a node has changed or expired, or the exporter lacks " +
+				"its CA. Other nodes do not answer at all: 2. First step: Open the exporter's status page, which has the error and the repair.",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
