@@ -39,13 +39,14 @@ var (
 
 // An AlertScrape has what one scrape needs to turn its metrics into the series that the core reads.
 type AlertScrape struct {
-	now      time.Time
-	settings normal.Settings
-	owners   *Owners
-	self     string // the node of the exporter, or ""
-	nodes    []string
-	spares   map[string]float64
-	failing  map[string][]string // by source: the nodes that keep it down, for an exporter that is not on a node
+	now         time.Time
+	settings    normal.Settings
+	owners      *Owners
+	self        string // the node of the exporter, or ""
+	nodes       []string
+	spares      map[string]float64
+	readsNoNode bool                // ClusterUnreachable reports that
+	failing     map[string][]string // by source: the nodes that keep it down, for an exporter that is not on a node
 }
 
 // NewAlertScrape reads the guests and nodes in the whole metrics of a scrape, which a Reduction may then remove.
@@ -56,6 +57,7 @@ func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners
 	}
 	a.nodes = slices.Collect(maps.Keys(f.By(corosyncMemberUp.Name, "node")))
 
+	a.readsNoNode = f.Is(remoteOutage.Name, 1)
 	a.failing = map[string][]string{}
 	for s := range f.Each(sourceNodeFailed.Name) {
 		a.failing[s.Label("source")] = append(a.failing[s.Label("source")], s.Label("node"))
@@ -192,9 +194,13 @@ func (a AlertScrape) excuses(alert string, s Series, o normal.Object, v float64)
 	return false
 }
 
-// excusesSource reports whether a source may be down: each node that keeps it down must be excused. A mistake in the alerts file has no
-// excuse, because the user could not otherwise tell that a change has no effect.
+// excusesSource reports whether a source may be down: no node is read at all, or each node that keeps it down is excused. A mistake in the
+// alerts file has no excuse, because the user could not otherwise tell that a change has no effect.
 func (a AlertScrape) excusesSource(source string) bool {
+	if a.readsNoNode && source != normal.Source {
+		return true
+	}
+
 	nodes := a.failing[source]
 	if nodes == nil {
 		nodes = []string{a.self}
