@@ -37,7 +37,7 @@ func TestARejectedTokenIsAFaultOfTheExporter(t *testing.T) {
 			if header := s.header(); strings.Contains(header, "NOT MONITORED") {
 				t.Errorf("after the repair: %s", header)
 			}
-			s.run(3 * time.Minute) // each URL is checked again in its turn
+			s.run(3 * time.Minute) // the warning about a URL ends with its next check in the background
 			s.wantHeader("lab: healthy")
 		})
 	}
