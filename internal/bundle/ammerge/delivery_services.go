@@ -194,7 +194,9 @@ func (b receiverBuilder) addNtfy(c *ntfy.Config, hasPriority bool) {
 		query.Set("priority", "low")
 	}
 	for name, value := range notify.NtfyOptions(c) {
-		query.Set(name, value)
+		if name != "attach" && name != "filename" { // with these, ntfy expands no template
+			query.Set(name, value)
+		}
 	}
 
 	entry := b.addEntry("discord_configs")

@@ -97,3 +97,12 @@ func TestTheOptionsOfAnAddressReachItsService(t *testing.T) {
 		}
 	}
 }
+
+// With one of these options, ntfy expands no template. It would show the request of Alertmanager instead of a title and a text.
+func TestNtfyGetsNoAttachment(t *testing.T) {
+	const address = "ntfy://ntfy.sh/a?attach=https://example.com/a.png&filename=a.png&tags=b"
+	got := yamledit.Text(criticalEntry(t, Delivery{}, "", address, "discord_configs"), "webhook_url")
+	if query := must(url.Parse(got)).Query(); query.Has("attach") || query.Has("filename") || !query.Has("tags") {
+		t.Errorf("the URL is %s", got)
+	}
+}
