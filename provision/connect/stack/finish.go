@@ -93,7 +93,8 @@ func (s *Stack) hasNewReceiver() bool {
 	isNew := func(a notify.Address) bool {
 		return getsTest(a) && !slices.ContainsFunc(known, func(k notify.Address) bool { return getsTest(k) && k.URL == a.URL })
 	}
-	return slices.ContainsFunc(s.addresses(), isNew) || s.testedKinds() == nil && s.stored.index(s.settings) < 0
+	isNewToTheirRoutes := s.stored.index(s.settings) < 0 || slices.ContainsFunc(known, getsTest)
+	return slices.ContainsFunc(s.addresses(), isNew) || s.testedKinds() == nil && isNewToTheirRoutes
 }
 
 func getsTest(a notify.Address) bool { return !a.IsHeartbeat() && a.For != pager.DayReceiver }

@@ -18,3 +18,24 @@ func TestTheLineAboveAWarningCountsThePassedChecks(t *testing.T) {
 		t.Errorf("proven: %t\n%s", isProven, text)
 	}
 }
+
+func TestCriticalAlertsThatTakeANewWayGetATest(t *testing.T) {
+	const phone, mail = "ntfy://ntfy.example/a", "me@example.com"
+	for _, c := range []struct {
+		stored, given []string
+		want          bool
+	}{
+		{[]string{phone}, []string{phone}, false},
+		{[]string{phone, mail}, []string{phone}, false},
+		{[]string{phone}, []string{mail}, true},
+		{[]string{"day " + phone}, []string{phone}, true},
+		{[]string{phone}, []string{"day " + phone}, true}, // the routes of the user now send them
+		{nil, []string{"day " + phone}, false},
+	} {
+		s := &Stack{settings: Settings{Cluster: "pve", Port: 9921}, want: setup{Addresses: c.given}}
+		s.stored = setup{Addresses: c.stored, Clusters: []cluster{{Name: "pve", Port: 9921}}}
+		if got := s.hasNewReceiver(); got != c.want {
+			t.Errorf("from %q to %q: got %t", c.stored, c.given, got)
+		}
+	}
+}
