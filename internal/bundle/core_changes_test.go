@@ -63,3 +63,19 @@ func TestTheExporterKnowsTheAlertsOfThePager(t *testing.T) {
 		t.Errorf("PagerAlerts has %v, want %v", got, want)
 	}
 }
+
+func TestACoreInAnotherLayoutIsNotEditedInPart(t *testing.T) {
+	const shipped = "Down\n        expr: up == 0\n        for: 1m\n        labels: {severity: critical, subject: quorum}\n" +
+		"        annotations:\n          summary: Down\n          description: It is down.\n"
+	for text, wantsError := range map[string]bool{
+		shipped: false,
+		strings.Replace(shipped, "up == 0", ">-\n          up\n          == 0", 1): true,
+		strings.Replace(shipped, "description:", `"description":`, 1):              true,
+	} {
+		rule := alerts.Rule{Alert: "Down", Expr: "up == 0", Labels: map[string]string{"severity": "critical", "subject": "quorum"}}
+		_, err := Settings{}.adaptCoreAlert(text, rule, alertconfig.Config{})
+		if (err != nil) != wantsError || err != nil && !strings.Contains(err.Error(), "in the layout that a bundle edits") {
+			t.Errorf("the error is %v for\n%s", err, text)
+		}
+	}
+}

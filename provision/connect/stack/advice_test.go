@@ -1,11 +1,14 @@
 package stack_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -181,4 +184,41 @@ func TestThePrintedEntriesForAlertmanagerSendOurAlerts(t *testing.T) {
 	wantText(t, must(machine.Exec(t.Context(), "amtool", "check-config", d.Path(alertmanagerYML))), "SUCCESS")
 	d.wantReceivers("quorate-critical", nodeDown...)
 	d.wantReceivers("team", theirOutage...)
+}
+
+func TestAdviceToUpgradePrometheus(t *testing.T) {
+	d := newDebian(t).withTools()
+	d.installTheirs(prometheus, theirPrometheus)
+	d.Other = func(ctx context.Context, argv ...string) (string, error) {
+		if slices.Contains(argv, "rules") {
+			return "field keep_firing_for not found in type rulefmt.RuleNode", errors.New("exit status 1")
+		}
+		return d.run(ctx, argv...)
+	}
+
+	run := d.cluster("pve", 9921, topic)
+	before := d.files()
+	advice.Follow(t, "upgrade it to 2.42 or newer", d.try(&run), func(advice.Reason) {
+		d.wantFiles(before)
+		d.Other = d.run
+	})
+	d.wantValid()
+}
+
+func TestAdviceToAddTheGraceFlag(t *testing.T) {
+	const note = " prevents that; it is not added"
+	d := newDebian(t)
+	d.installTheirs(prometheus, withOwnRules(d, theirPrometheus))
+	flag := regexp.MustCompile(`(--\S+)` + note).FindStringSubmatch(d.connect(d.cluster("pve", 9921, topic)))
+	if flag == nil {
+		t.Fatal("the plan names no flag")
+	}
+
+	d.edit("/etc/default/prometheus", `ARGS="`, `ARGS="`+flag[1]+" ")
+	must(d.Run(t.Context(), "systemctl", "restart", prometheus))
+	wantNoText(t, d.connect(d.cluster("lab", 9931)), note)
+
+	d.remove("lab", 9931)
+	d.remove("pve", 9921)
+	wantText(t, d.read("/etc/default/prometheus"), flag[1])
 }
