@@ -304,10 +304,14 @@ func TestBesidePVEExporterOurMetricsAreRenamed(t *testing.T) {
 
 // installBundle does what the commands of `quorate bundle` do.
 func installBundle(d *debian, cluster bundle.Cluster) {
+	installBundleWith(d, bundle.CoreRules, cluster)
+}
+
+func installBundleWith(d *debian, rules bundle.RuleSet, cluster bundle.Cluster) {
 	dir := d.Path("/etc/prometheus/quorate")
 	file := bundle.PrometheusFile{Text: []byte(theirPrometheus + pveExporterJob), Dir: d.Path("/etc/prometheus"), BundleDir: dir}
 	merged := must(file.Merge(bundle.Settings{
-		Rules:       bundle.CoreRules,
+		Rules:       rules,
 		ChooseNames: true,
 		Clusters:    []bundle.Cluster{cluster},
 	}))
@@ -316,7 +320,8 @@ func installBundle(d *debian, cluster bundle.Cluster) {
 		d.t.Fatal(err)
 	}
 	d.installTheirs(prometheus, string(merged.Text))
-	d.installTheirs(alertmanager, string(must(ammerge.Merge([]byte(theirAlertmanager), ammerge.Choice{Core: true, Warning: []string{"oncall"}}, "")).Text))
+	choice := ammerge.Choice{Core: rules == bundle.CoreRules, Warning: []string{"oncall"}}
+	d.installTheirs(alertmanager, string(must(ammerge.Merge([]byte(theirAlertmanager), choice, "")).Text))
 }
 
 func TestTheBundleOfTheUserIsUsedAndStays(t *testing.T) {

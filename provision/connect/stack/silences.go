@@ -25,6 +25,13 @@ import (
 // 5 minutes at most, and its end is sent up to 5 minutes later.
 const resolveDelay = 11 * time.Minute
 
+// rememberedTime is how long the core can keep an alert of a cluster whose job is gone, and how long its end can then cause a message.
+// NodeDown looks back twice by 35 minutes.
+const rememberedTime = 90 * time.Minute
+
+// vanishedAlert fires for a cluster whose job is gone.
+const vanishedAlert = "ClusterUnreachable"
+
 // vanishedTime is how long the rules take an exporter whose job is gone for one that is down, with an hour to spare.
 const vanishedTime = 25 * time.Hour
 
@@ -60,30 +67,49 @@ func (s *Stack) planEndOfHeartbeat(old []byte) []engine.Change {
 // user's own routes would send its last alerts, or ours would report their end.
 //
 // If the cluster is still monitored in another way, its alerts must be sent. Then only those with the link to our page are silenced.
+// Otherwise an alert can outlast that link. But the user may soon monitor the cluster in another way, so no silence is longer than it must be.
 func (r *Removal) planEndOfAlerts() engine.Change {
-	name := r.cluster.Name
-	alerts := prom.Selector{Labels: map[string]string{"cluster": name}, HasSubject: true}
-	lasts := vanishedTime
-	if r.staysMonitored {
-		alerts = prom.Selector{Labels: map[string]string{bundle.PageLabel: r.cluster.PageURL}}
-		lasts = resolveDelay
+	type timed struct {
+		alerts prom.Selector
+		lasts  time.Duration
 	}
-
+	name := r.cluster.Name
+	silences := []timed{{prom.Selector{Labels: map[string]string{bundle.PageLabel: r.cluster.PageURL}}, resolveDelay}}
+	times := human.Duration(resolveDelay)
 	notSilenced := "Alertmanager can send the last alerts of " + name + " once more"
 	if !r.staysMonitored {
+		ofCluster := map[string]string{"cluster": name}
+		remembered := rememberedTime
+		if r.hasFullRules() { // some of them look back by a day
+			remembered = vanishedTime
+		}
+		silences = append(silences,
+			timed{prom.Selector{Labels: ofCluster, HasSubject: true}, remembered},
+			timed{prom.Selector{Alert: vanishedAlert, Labels: ofCluster, HasSubject: true}, vanishedTime})
+		times = human.Duration(remembered) + ", and its " + vanishedAlert + " for " + human.Duration(vanishedTime)
 		notSilenced = "while the rules of Quorate are loaded, they report for a day that " + name + " does not answer: to prevent that, run " +
 			"`quorate silence add --alert ClusterUnreachable --label cluster=" + name + " --for 25h --alertmanager URL` with the URL of your Alertmanager"
 	}
 	if r.alertmanager.url == "" {
 		return machine.Note("alerts", notSilenced)
 	}
-	text := "silence the last alerts of " + name + " for " + human.Duration(lasts)
+
+	text := "silence the last alerts of " + name + " for " + times
 	return engine.Change{Path: "alerts", Action: engine.Update, Text: text, Do: func(ctx context.Context, report operation.Reporter) error {
-		if !r.silence(ctx, alerts, lasts, "The cluster "+name+" was removed.") && report.Send != nil {
+		fails := func(s timed) bool { return !r.silence(ctx, s.alerts, s.lasts, "The cluster "+name+" was removed.") }
+		if slices.ContainsFunc(silences, fails) && report.Send != nil {
 			report.Warning("", "", notSilenced, nil)
 		}
 		return nil
 	}}
+}
+
+func (r *Removal) hasFullRules() bool {
+	if r.want.BundleDir == "" {
+		return false
+	}
+	settings, err := r.bundleSettings() // the step for Prometheus reports the error
+	return err == nil && settings.Rules != bundle.CoreRules
 }
 
 // readStaysMonitored reports whether Prometheus has the cluster after the removal: by a job that the user gets back, or from other exporters.

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"net/http/httptest"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/text/human"
@@ -48,6 +50,8 @@ func TestARemovalSilencesOnlyItsOwnAlertsUntilTheNextRun(t *testing.T) {
 	run.Heartbeat = services.URL + "/beat"
 	linked := map[string]string{"alertname": "NodeDown", "subject": "quorum", "cluster": "pve", "status_page": run.PageURL}
 	vanished := map[string]string{"alertname": "ClusterUnreachable", "subject": "quorum", "cluster": "pve"} // its link is gone with the job
+	remembered := map[string]string{"alertname": "DiskFailing", "subject": "hardware", "cluster": "pve"}
+	ofAlertsFile := map[string]string{"alertname": "RoomHot", "cluster": "pve", "status_page": run.PageURL}
 	ofAnother := map[string]string{"alertname": "ClusterUnreachable", "subject": "quorum", "cluster": "lab"}
 	ofTheUser := map[string]string{"alertname": "NodeDown", "cluster": "pve"}
 	heartbeat := map[string]string{"alertname": "Heartbeat", "sender": "quorate"}
@@ -59,14 +63,20 @@ func TestARemovalSilencesOnlyItsOwnAlertsUntilTheNextRun(t *testing.T) {
 	d.wantSilenced(true, vanished)
 	d.wantSilenced(false, ofAnother)
 	d.wantSilenced(false, ofTheUser)
-	if all := must(d.asRoot().Silences(t.Context())); time.Until(all[len(all)-1].Ends) < 24*time.Hour {
-		t.Errorf("the rules remember the cluster longer than the silences last: %v", all)
+	d.wantSilenced(true, remembered)
+	d.wantSilenced(true, ofAlertsFile)
+
+	// The user can set up the same cluster in another way, which ends no silence.
+	long := slices.DeleteFunc(must(d.asRoot().Silences(t.Context())), func(s prom.Silence) bool { return time.Until(s.Ends) < 2*time.Hour })
+	if len(long) != 1 || !slices.Contains(long[0].Matches, "alert ClusterUnreachable") || time.Until(long[0].Ends) < 24*time.Hour {
+		t.Errorf("want a silence of a day for ClusterUnreachable, and for no other alert: %v", long)
 	}
 
 	d.connect(run)
 	d.finish(run, true)
 	d.wantSilenced(false, linked)
 	d.wantSilenced(false, vanished)
+	d.wantSilenced(false, remembered)
 	d.wantSilenced(false, heartbeat)
 }
 
@@ -75,8 +85,17 @@ func TestARemovalSilencesAClusterForADayOnlyIfNothingMonitorsItAfterwards(t *tes
 	installByHand(d)
 	d.connect(d.cluster("pve", 9921))
 	d.connect(d.cluster("new", 9941))
-	wantText(t, d.remove("new", 9941), "silence the last alerts of new for "+human.Duration(25*time.Hour))
-	wantText(t, d.remove("pve", 9921), "silence the last alerts of pve for "+human.Duration(11*time.Minute))
+	wantText(t, d.remove("new", 9941), "silence the last alerts of new for "+human.Duration(90*time.Minute)+
+		", and its ClusterUnreachable for "+human.Duration(25*time.Hour))
+	wantText(t, d.remove("pve", 9921), "silence the last alerts of pve for "+human.Duration(11*time.Minute)+"\n")
+}
+
+func TestARemovalSilencesTheAlertsOfTheFullSetForADay(t *testing.T) {
+	testkit.Slow(t)
+	d := newDebian(t)
+	installBundleWith(d, bundle.FullRules, bundle.Cluster{Name: "home", Nodes: []string{"pve1", "pve2"}})
+	d.connect(d.cluster("pve", 9921))
+	wantText(t, d.remove("pve", 9921), "silence the last alerts of pve for "+human.Duration(25*time.Hour))
 }
 
 func TestTheRemovalOfOneOfTwoClustersSendsNothing(t *testing.T) {
