@@ -60,13 +60,18 @@ func TestAChangeAffectsTheTestsThatReadIt(t *testing.T) {
 		{"provision/internal/op/gate_backups.go", inCI, "internal/test/provisionproof"},
 		{"alerts/core.yaml", inCI, "internal/test/chaos"},
 		{"internal/nodes/a.go", inCI, "internal/test/provisionproof"},
+		{"internal/operation/a.go", inCI, "internal/test/provisionproof"},
+		{"internal/notify/a.go", inCI, "provision/connect/stack"},
 		{"internal/test/chaos/a_test.go", inRelease, "slow-model"},
 		{"internal/test/provisionproof/a.go", inRelease, "TestLabReplaceOSDs"},
 		{"internal/secure/a.go", inRelease, "TestLabHonestScrapesBesideEveryAttack"},
 		{"packaging/prometheus/prometheus.yml", inRelease, "TestFixedSeedsGetNoWorse"},
 	} {
 		t.Run(tt.changed, func(t *testing.T) {
-			files := map[string]string{"changes": tt.changed + "\n", "internal/nodes/a.go": "", "internal/test/chaos/a.go": ""}
+			files := map[string]string{"changes": tt.changed + "\n"}
+			for _, dir := range []string{"nodes", "notify", "operation", "test/chaos"} {
+				files["internal/"+dir+"/a.go"] = ""
+			}
 			inProbe(t, files, "git init -q && "+tt.lines+" | .ci/affected changes", 0, "(?m)^"+tt.affected+"$")
 		})
 	}
