@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
 
@@ -81,9 +82,22 @@ func (c *Cluster) FindCrashedSpares(ctx context.Context, s *cluster.State) error
 		return err
 	}
 	for _, node := range unseen {
-		if own, hasTasks := signs[node]; hasTasks && own.StoppedAll.IsZero() {
+		if own, hasTasks := signs[node]; hasTasks && !own.StoppedAllBefore(lastSignOfLife(*s, node, own)) {
 			s.Absences = append(slices.Clip(s.Absences), cluster.Absence{Node: node, How: cluster.Failed})
 		}
 	}
 	return nil
+}
+
+// lastSignOfLife returns the time of the last task of a node, or of the last status of its HA agent. A bulk shutdown of its guests has the
+// same task as a shutdown of the node, but the node runs on.
+func lastSignOfLife(s cluster.State, node string, signs pve.ShutdownSigns) time.Time {
+	if s.HA != nil {
+		for _, agent := range s.HA.LRMs {
+			if agent.Node == node && agent.Updated.After(signs.LastTask) {
+				return agent.Updated
+			}
+		}
+	}
+	return signs.LastTask
 }
