@@ -31,7 +31,7 @@ func LinkDown(
 	reasons := slices.Concat(
 		ownNodeReasons(c, s, node),
 		operation.OfflineReasons(s, node),
-		operation.ProblemReasons(c.WithSpares(ctx, s), accept, isBlockingSubject),
+		operation.ProblemReasons(s, accept, isBlockingSubject),
 	)
 	observer, err := c.Members(ctx, node)
 	if err != nil {
