@@ -32,7 +32,8 @@ func (*twoRoots) Resources(context.Context) ([]pve.Resource, error) {
 }
 
 func TestTheRootOfAnOfflineNodeGetsNoOtherName(t *testing.T) {
-	c := &twoRoots{judgedCluster{sixNodes: sixNodes{self: 6, lost: []int{5}, monitors: []int{1, 2, 3}}}}
+	// A node that sends no copy of the cluster omits the storages of the others in any case.
+	c := &twoRoots{judgedCluster{sixNodes: sixNodes{self: 1, lost: []int{5}, monitors: []int{1, 2, 3}}}}
 	c.api = c
 	f := c.start(t)(Filter{})
 	wantJudged(t, f, storageUsed, "storage", map[string]float64{"/": 0.95})
