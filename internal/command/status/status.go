@@ -73,7 +73,7 @@ func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, 
 	readOperations(ctx, c, r)
 	readStart(ctx, c, r)
 	readFromNodes(ctx, c, r)
-	r.readOptional(ctx, "how the spare nodes have left", func(ctx context.Context) error { return c.FindCrashedSpares(ctx, &r.state) })
+	r.readOptional(ctx, "how the spare nodes have left", func(ctx context.Context) error { return readSpares(ctx, c, &r.state) })
 	r.readOptional(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
 	var unread []string
 	if r.SourceNode != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
