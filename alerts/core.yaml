@@ -955,7 +955,7 @@ groups:
       # or was started again without its flags, so that it reads no cluster.
       # The value is -2 if the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk.
       # It is -3 if the token of that exporter does not work, and -4 if it does not trust a certificate.
-      # The last two lines add up shorter outages that follow each other. One outage gives them at most 8 samples.
+      # The last four lines add up shorter outages that follow each other, with the value of the last. One outage gives them at most 8 samples.
       - alert: ClusterUnreachable
         expr: |
           max by (cluster) (0 * quorate_remote_up - 3 and on (cluster, instance) quorate_remote_urls_failed{reason=~"token|token_file"}
@@ -964,8 +964,10 @@ groups:
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) - 2 unless on (instance) pve_cluster_quorum
             or 0 * last_over_time(pve_cluster_quorum[1d]) - 2 unless on () pve_cluster_quorum) <= 0
-          or 0 * (count_over_time((
-            max by (cluster) ((quorate_remote_up or up) and on (job) last_over_time(pve_cluster_quorum[2m])) == 0)[6m:15s]) > 10)
+          or last_over_time((max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[5m])) - 1
+            or up and on (job) last_over_time(pve_cluster_quorum[5m])) <= 0)[6m:15s])
+          and count_over_time((
+            max by (cluster) ((quorate_remote_up or up) and on (job) last_over_time(pve_cluster_quorum[2m])) == 0)[6m:15s]) > 10
         for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
@@ -1145,6 +1147,18 @@ groups:
             After a restart, it can miss a failed node, or mistake a stopped guest for one that has crashed.
             First step: Read the error in the exporter's log, and check the free space of its state directory.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
+
+      # The disk with the data of Prometheus has less than 10 % and less than 5 GiB free. Only an exporter of `quorate connect` reads it.
+      - alert: MonitoringDiskNearFull
+        expr: max by (cluster) (max_over_time(quorate_alert_value{alert="MonitoringDiskNearFull"}[90s])) == 1
+        for: 5m
+        labels: {severity: warning, subject: exporter}
+        annotations:
+          summary: The disk of Prometheus is nearly full
+          description: >-
+            The disk with the data of Prometheus has less than 10 % free. When it is full, no fault of the cluster is reported.
+            First step: Run `df -h` on the machine of Prometheus, and free some space or enlarge that disk.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MonitoringDiskNearFull.md
 
       # Other machines can read the exporter without a login, and nobody has chosen that. One with only a token has no label node.
       - alert: QuorateExporterOpen

@@ -104,6 +104,7 @@ func alertInputs() []alertInput {
 		{alert: "QuorateSourceDown", metric: sourceUp.Name, labels: "source", healthy: 1, marksExcuse: true},
 		{alert: "QuorateTokenExpires", metric: pveTokenExpiry.Name, keepsHealth: true},
 		{alert: "QuorateFaultsNotSaved", metric: faultsUnsaved.Name, labels: "node"},
+		{alert: "MonitoringDiskNearFull", metric: monitoringDiskNearFull.Name},
 		{alert: "QuorateExporterOpen", metric: exporterOpen.Name, labels: "node"},
 	}
 }

@@ -78,11 +78,12 @@ type Sources struct {
 	Faults     *faults.Tracker
 	Services   LocalServices
 
-	Certificate   func(context.Context) (CertificateState, error)
-	IsOpen        bool                                                   // other machines can read the exporter without a login, and its user has not chosen that
-	RebootPending func(context.Context) (pending, known bool, err error) // read only if Updates is set
-	NodeTime      func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
-	FailedBackups func() *watch.FailedBackups                            // returns nil while they are unknown
+	Certificate    func(context.Context) (CertificateState, error)
+	IsOpen         bool                                                   // other machines can read the exporter without a login, and its user has not chosen that
+	MonitoringDisk func(context.Context) (space DiskSpace, known bool)    // the file system with the data of Prometheus
+	RebootPending  func(context.Context) (pending, known bool, err error) // read only if Updates is set
+	NodeTime       func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
+	FailedBackups  func() *watch.FailedBackups                            // returns nil while they are unknown
 
 	Normal func() normal.Settings // of the user's alerts file; nil means the defaults
 

@@ -40,6 +40,21 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
           summary: Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state{{ with $labels.cluster }} ({{ . }}){{ end }}
 
+      # The fault that MonitoringDiskNearFull reports.
+      - record: quorate:monitoring_disk_near_full
+        expr: max by (cluster) (quorate_monitoring_disk_near_full{job=~"proxmox|ceph|quorate-ceph"})
+
+      - alert: MonitoringDiskNearFull
+        expr: ((last_over_time(quorate:monitoring_disk_near_full[2h]) or last_over_time(quorate:monitoring_disk_near_full:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 5m # Prometheus needs more space while it compacts its data
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          description: It has less than 10 % free. When it is full, no fault of the cluster is reported.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MonitoringDiskNearFull.md
+          summary: The disk of Prometheus is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
+
   # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-exporter-memory-last-known
     interval: 4m
@@ -49,3 +64,6 @@ groups:
 
       - record: quorate:faults_unsaved:last_1d
         expr: last_over_time(quorate:faults_unsaved[22h])
+
+      - record: quorate:monitoring_disk_near_full:last_1d
+        expr: last_over_time(quorate:monitoring_disk_near_full[22h])

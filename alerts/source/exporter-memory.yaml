@@ -33,3 +33,15 @@ groups:
         title: 'Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state'
         end: Quorate{{ with $labels.node }} on node {{ . }}{{ end }} can save its state again
         description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
+
+      - alert: MonitoringDiskNearFull
+        fault: max by (cluster) (quorate_monitoring_disk_near_full)
+        recorded_as: quorate:monitoring_disk_near_full
+        steady: true
+        hold: 1d
+        for: 5m # Prometheus needs more space while it compacts its data
+        severity: warning
+        short: The disk of Prometheus is nearly full
+        title: 'The disk of Prometheus is nearly full'
+        end: the disk of Prometheus has enough space
+        description: 'It has less than 10 % free. When it is full, no fault of the cluster is reported.'

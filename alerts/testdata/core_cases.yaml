@@ -968,6 +968,13 @@ cases:
     fires:
       QuorateFaultsNotSaved{node="pve1"}: 30m
 
+  - name: the disk of Prometheus is nearly full
+    remote: true
+    series:
+      - 1 quorate_monitoring_disk_near_full = 1
+    fires:
+      MonitoringDiskNearFull: 5m
+
   - name: one exporter stays open, and another one gets a login after 10 minutes
     series:
       - 1 quorate_exporter_open{node="pve1"} = 1

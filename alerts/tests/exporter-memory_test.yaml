@@ -52,3 +52,20 @@ tests:
         expr: 'ALERTS{alertname="QuorateFaultsNotSaved", alertstate="firing"}'
         exp_samples:
           - {labels: 'ALERTS{alertname="QuorateFaultsNotSaved", alertstate="firing", cluster="a", node="pve1", severity="warning", subject="exporter"}', value: 1}
+
+  - name: the disk of Prometheus is nearly full for 2 minutes, and later for 20
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="monitor:9921"}', values: '1x60'}
+      - {series: 'quorate_monitoring_disk_near_full{cluster="a",job="proxmox",instance="monitor:9921"}', values: '1 1 0x17 1x19 0x20'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: MonitoringDiskNearFull}
+      - eval_time: 30m
+        alertname: MonitoringDiskNearFull
+        exp_alerts:
+          - exp_labels: {cluster: a, severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'The disk of Prometheus is nearly full (a)'
+              description: 'It has less than 10 % free. When it is full, no fault of the cluster is reported.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MonitoringDiskNearFull.md
+      - {eval_time: 50m, alertname: MonitoringDiskNearFull}

@@ -4,6 +4,9 @@ import (
 	"context"
 	"log/slog"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/source"
 )
@@ -48,4 +51,27 @@ func (p *Program) watchAlertPath(src *Sources, settings alertpath.Settings, expo
 	w := alertpath.New(cfg)
 	src.Loop(func(ctx context.Context) error { w.Run(ctx); return nil })
 	return w
+}
+
+// monitoringDisk returns the source for the file system of a directory, or nil for "". The first run of `quorate connect` creates that
+// directory after the start of the exporter, so an error is no fault.
+func monitoringDisk(dir string, log *slog.Logger) func(context.Context) (collector.DiskSpace, bool) {
+	if dir == "" {
+		return nil
+	}
+
+	flight := source.NewFlight[collector.DiskSpace](source.NewStats("disk", nil), 0)
+	read := func() (collector.DiskSpace, error) {
+		var stat unix.Statfs_t
+		err := unix.Statfs(dir, &stat)
+		block := uint64(stat.Bsize)
+		return collector.DiskSpace{Used: (stat.Blocks - stat.Bfree) * block, Available: stat.Bavail * block}, err
+	}
+	return func(ctx context.Context) (collector.DiskSpace, bool) {
+		space, err := flight.Do(ctx, read)
+		if err != nil {
+			log.Debug("the free space of Prometheus is unknown", "dir", dir, "err", err)
+		}
+		return space, err == nil
+	}
 }

@@ -204,6 +204,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 	}
 
 	settings := p.readWatchSettings(log)
+	src.MonitoringDisk = monitoringDisk(settings.Stack.DataDir, log)
 	src.IsOpen = p.isOpenUnasked(src.Certificate != nil, packaging.DropInFile) // only a node has that source
 	exporter, err := p.Exporter(src, log)
 	if err != nil {

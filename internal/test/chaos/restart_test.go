@@ -44,6 +44,7 @@ func alertsWithoutCases() []missingCase {
 		{"QuorateDown", tokenWay, "a token does not have this alert: it has only one exporter"},
 		{"QuorateExporterOpen", "", "it follows from the flags of the exporter, which change only with a restart, and it needs no state"},
 
+		{"MonitoringDiskNearFull", "", ofPrometheus},
 		{"NodeNotMonitored", "", ofPrometheus},
 		{"QuorateClustersMixed", "", ofPrometheus},
 		{"QuorateExporterTooOld", "", ofPrometheus},

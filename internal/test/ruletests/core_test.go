@@ -113,6 +113,7 @@ HAManagerDead critical ha
 HAMigrationFailed warning migration id node target
 MigrationLongPause warning migration id vmid
 MigrationNotConverging warning migration id vmid
+MonitoringDiskNearFull warning exporter
 NodeCertificateExpires warning exporter node
 NodeClusterServiceDown critical quorum node
 NodeDown critical quorum node

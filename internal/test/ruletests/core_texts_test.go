@@ -70,6 +70,19 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 				"if you have several. Or start its container. If it runs, see the page Targets of Prometheus.",
 		},
 		{
+			name: "the exporter with only a token was stopped twice, and answers again",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1 0x4 1 0x5 1x20`,
+				`1 quorate_remote_up = 1 stale _x4 1 stale _x5 1x20`,
+				`1 pve_cluster_quorum = 1 stale _x4 1 stale _x5 1x20`,
+			}},
+			alert:   "ClusterUnreachable",
+			summary: "The exporter does not answer, or reads no cluster",
+			description: "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
+				"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster " +
+				"if you have several. Or start its container. If it runs, see the page Targets of Prometheus.",
+		},
+		{
 			name:    "Prometheus stores nothing",
 			fault:   coreCase{Remote: true, Series: []string{`1 up = 1 stale`, `1 quorate_remote_up = 1 stale`, `1 pve_cluster_quorum = 1 stale`}},
 			alert:   "ClusterUnreachable",
