@@ -1076,7 +1076,10 @@ groups:
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: >-
-            {{ if eq $labels.source "alerts_file" }}The alerts file has a mistake{{ else }}An exporter gets no data from {{ $labels.source }}{{ end }}
+            {{ if eq $labels.source "alerts_file" }}The alerts file has a mistake
+            {{- else if eq $labels.source "node_disks" }}The pools and disks of a node are not read
+            {{- else if eq $labels.source "node_services" }}The services of a node are not read
+            {{- else }}An exporter gets no data from {{ $labels.source }}{{ end }}
           description: >-
             {{ $cluster := or $labels.cluster "" -}}
             {{ if eq $labels.source "alerts_file" -}}
@@ -1088,10 +1091,16 @@ groups:
             {{ $failed := printf "quorate_source_node_failed{cluster=%q, source=%q}" $cluster $labels.source -}}
             {{ $down := printf "quorate_source_up{cluster=%q, source=%q} == 0" $cluster $labels.source -}}
             {{ $nodes := printf "group by (node) (%s or quorate_node_info{cluster=%q} and on (job, instance) %s)" $failed $cluster $down -}}
+            {{ $hangs := printf "quorate_source_node_failed{cluster=%q, source=%q, request!=''}" $cluster $labels.source | query | sortByLabel "node" -}}
+            {{ with $hangs -}}
+            {{ first . | label "node" }} has not answered the request for {{ first . | label "request" }}, so the exporter sends it no more of that kind.
+            {{ end -}}
             An exporter gets no data from the source {{ $labels.source }}
             {{- range $i, $n := query $nodes | sortByLabel "node" }}{{ if $i }},{{ else }} of{{ end }} {{ $n.Labels.node }}{{ end }},
             so alerts that need this data cannot fire. The query `quorate_source_up == 0` shows the exporter.
-            First step: Run `quorate check` as root on the exporter's machine, or read the exporter's log.
+            First step: {{ with $hangs }}{{ $node := first . | label "node" -}}
+            Repair what hangs on {{ $node }}, and then run `pvesh create /nodes/{{ $node }}/services/pvedaemon/restart` there.
+            {{- else }}Run `quorate check` as root on the exporter's machine, or read the exporter's log.{{ end }}
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 

@@ -25,6 +25,17 @@ func missingDataCases() []namingCase {
 			step: runCheck,
 		},
 		{
+			name: "a request hangs", alert: "QuorateSourceDown", labels: disks,
+			series: []string{
+				`quorate_source_node_failed{source="node_disks", node="pve1", reason="timeout"}`,
+				`quorate_source_node_failed{source="node_disks", node="pve2", reason="hang", request="ZFS pools"}`,
+				`quorate_source_node_failed{source="node_services", node="pve1", reason="hang", request="the service chrony"}`,
+			},
+			want: "pve2 has not answered the request for ZFS pools, so the exporter sends it no more of that kind. " +
+				"An exporter gets no data from the source node_disks of pve1, pve2" + cannotFire,
+			step: "Repair what hangs on pve2, and then run `pvesh create /nodes/pve2/services/pvedaemon/restart` there.",
+		},
+		{
 			name: "a source is down on a node", alert: "QuorateSourceDown", labels: map[string]string{"source": "qemu"},
 			series: []string{`quorate_source_up{source="qemu"} 0`, `quorate_node_info{node="pve2"}`},
 			want:   "An exporter gets no data from the source qemu of pve2" + cannotFire,
