@@ -82,3 +82,14 @@ func TestAStoredInstallationKeepsItsLoginAndItsAddresses(t *testing.T) {
 		t.Error("Alertmanager has another password, or core.yaml is not the shipped one")
 	}
 }
+
+func TestAnUpgradeOfAStoredInstallationKeepsTheWayOfEachAlert(t *testing.T) {
+	d := storedDebian(t, storedInstalled).withTools()
+	d.connect(d.cluster("home", 9921))
+
+	d.wantValid()
+	wantText(t, must(machine.Exec(t.Context(), "amtool", "check-config", d.Path(alertmanagerYML))), "SUCCESS")
+	d.wantReceivers("quorate-critical", nodeDown...)
+	d.wantReceivers("quorate-warning", quorumRisk...)
+	d.wantReceivers("quorate-heartbeat", "alertname=Heartbeat", "sender=quorate")
+}
