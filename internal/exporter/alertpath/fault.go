@@ -53,9 +53,12 @@ func (s Settings) describe(found finding, since time.Time) Fault {
 		f.Summary = "Prometheus does not answer"
 		f.Description = prometheus + " does not scrape the exporter, and does not answer: " + found.cause + "."
 		f.FirstStep = s.Stack.restartStep("Prometheus", s.Stack.PrometheusUnit)
+		if found.isUnready {
+			f.FirstStep = s.Stack.unreadyStep()
+		}
 	case NotScraped:
 		f.Summary = "Prometheus does not scrape the exporter"
-		f.Description = prometheus + " has lost its job for the exporter, or cannot reach it."
+		f.Description = prometheus + " has lost its job for the exporter, cannot reach it, or has a scrape_interval of minutes."
 		f.FirstStep = s.restoreStep("prometheus.yml", "Check that Prometheus runs, and see its page Targets.")
 	case NotStored:
 		f.Summary = "Prometheus stores no data"
@@ -113,6 +116,15 @@ func (s Stack) restartStep(name, unit string) string {
 		return "Restart " + name + ". If that fails, read its log."
 	}
 	return "On " + s.Machine + ", run `systemctl restart " + unit + "`. If that fails, `journalctl -e -u " + unit + "` shows why."
+}
+
+// unreadyStep is the step for a Prometheus that may read its stored data. A restart would begin that again.
+func (s Stack) unreadyStep() string {
+	const why = "Prometheus answers like this while it reads its data after a start. "
+	if s.PrometheusUnit == "" {
+		return why + "Its log shows the progress, or an error."
+	}
+	return why + "On " + s.Machine + ", `journalctl -e -u " + s.PrometheusUnit + "` shows the progress, or an error."
 }
 
 // restoreStep returns the step for a file that has lost its entries. byHand is that for a file that `quorate connect` does not edit.

@@ -26,7 +26,7 @@ type memory struct {
 	Labels        map[string]string `json:"labels,omitempty"`        // the external labels of Prometheus
 
 	Reported *Fault    `json:"reported,omitempty"`
-	SentAt   time.Time `json:"sentAt,omitzero"` // when an address last accepted Reported, or an Alertmanager first did
+	SentAt   time.Time `json:"sentAt,omitzero"` // when an address last accepted Reported
 
 	record Record
 	saved  []byte

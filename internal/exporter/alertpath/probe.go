@@ -29,6 +29,8 @@ type finding struct {
 	cause  string        // an error, without a URL
 	age    time.Duration // how long the fault had lasted before the probe
 	isHeld bool          // the evidence is that of an earlier probe
+
+	isUnready bool // Prometheus answers as it does while it starts
 }
 
 func causeOf(err error) string {
@@ -51,7 +53,7 @@ type prober struct {
 }
 
 func newProber(cfg Config, m *memory) *prober {
-	return &prober{cfg: cfg, memory: m, client: newClient(cfg).WithBundleNames()}
+	return &prober{cfg: cfg, memory: m, client: newClient(cfg)}
 }
 
 func newClient(cfg Config) prom.Client {
@@ -88,10 +90,23 @@ func (p *prober) probe(ctx context.Context, now time.Time, seen scrapes) finding
 
 	if stateErr != nil {
 		p.cfg.Log.Debug("it is unknown whether Prometheus can send its alerts", "err", stateErr)
-		return finding{}
+		return p.unread(stateErr, SendsFail)
 	}
 	p.sends = sends
-	return p.sends.judge(now, state.Sends, p.memory.Reported != nil && p.memory.Reported.Code == SendsFail)
+	return p.sends.judge(now, state.Sends, p.isReported(SendsFail))
+}
+
+func (p *prober) isReported(code Code) bool {
+	return p.memory.Reported != nil && p.memory.Reported.Code == code
+}
+
+// unread returns the finding after a failed request to Prometheus, which hides the faults of these codes. Such a fault does not end by
+// that, unless the user has added a login, which would hide it for ever.
+func (p *prober) unread(err error, hidden ...Code) finding {
+	if slices.ContainsFunc(hidden, p.isReported) && !prom.NeedsLogin(err) {
+		return finding{code: undecided}
+	}
+	return finding{}
 }
 
 // probeScrapes checks that Prometheus scrapes the exporter, and stores the values. answers reports whether its API can be asked for more.
@@ -111,7 +126,7 @@ func (p *prober) probeScrapes(ctx context.Context, now time.Time, seen scrapes) 
 	age := seen.age(now)
 	switch {
 	case err != nil && age > maxScrapeInterval && !prom.NeedsLogin(err):
-		return finding{code: PrometheusDown, cause: causeOf(err), age: age}, false
+		return finding{code: PrometheusDown, cause: causeOf(err), age: age, isUnready: prom.HasStatus(err, http.StatusServiceUnavailable)}, false
 	case age > maxScrapeGap && p.cfg.IsOnNode && answers:
 		p.cfg.Log.Debug("a missing scrape of this node is left to the alert rules")
 		return finding{}, true
@@ -119,9 +134,12 @@ func (p *prober) probeScrapes(ctx context.Context, now time.Time, seen scrapes) 
 		return finding{code: NotScraped, age: age}, false
 	case age > maxScrapeInterval, seen.last.IsZero():
 		return finding{code: undecided}, false
+	case seen.last.Equal(seen.first) && (p.isReported(PrometheusDown) || p.isReported(NotScraped)):
+		p.cfg.Log.Debug("one scrape does not end the fault, because the next can be minutes away")
+		return finding{code: undecided}, false
 	case err != nil && seen.last.After(p.failsSince):
 		p.cfg.Log.Debug("Prometheus scrapes the exporter, but its API cannot be read", "err", err)
-		return finding{}, false
+		return p.unread(err, append(p.faultsOfTargets(), NotStored, NoRules, SendsFail)...), false
 	case err != nil:
 		return finding{code: undecided}, false
 	case !answers:
@@ -169,7 +187,7 @@ func (p *prober) probeRules(ctx context.Context, loadedAt float64) finding {
 	rules, err := p.client.AlertRules(ctx)
 	if err != nil {
 		p.cfg.Log.Debug("the rules of Prometheus are not judged", "err", err)
-		return finding{}
+		return p.unread(err, NoRules)
 	}
 	if p.isBroken(NoRules, slices.ContainsFunc(rules, prom.IsOwnRule)) {
 		return finding{code: NoRules}

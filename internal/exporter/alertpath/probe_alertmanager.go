@@ -19,7 +19,7 @@ func (p *prober) probeTargets(ctx context.Context) (addresses []string, _ findin
 	all, err := p.client.Alertmanagers(ctx)
 	if err != nil {
 		p.cfg.Log.Debug("the Alertmanagers of Prometheus are not judged", "err", err)
-		return nil, finding{}
+		return nil, p.unread(err, p.faultsOfTargets()...)
 	}
 
 	// Prometheus can know this machine by any name, so only the port is compared.
@@ -34,6 +34,14 @@ func (p *prober) probeTargets(ctx context.Context) (addresses []string, _ findin
 		return nil, finding{code: NoAlertmanager}
 	}
 	return addresses, finding{}
+}
+
+// faultsOfTargets returns the faults that only show if Prometheus lists its Alertmanagers.
+func (p *prober) faultsOfTargets() []Code {
+	if p.cfg.Settings.Stack.AlertmanagerURL != "" {
+		return []Code{NoAlertmanager}
+	}
+	return []Code{NoAlertmanager, AlertmanagerDown, NoRoute}
 }
 
 // probeAlertmanagers checks the Alertmanager of the settings, or else the targets of Prometheus. One of them that works is enough.

@@ -14,19 +14,33 @@ type sendTracker struct {
 	counts map[string]prom.SendCounts // by Alertmanager; nil before the first reading
 	readAt time.Time
 
+	// sentAt has, for each Alertmanager whose last attempt has worked, when that was seen. Prometheus counts the failure of another one
+	// only after its timeout, so a reading can have the failure without the success.
+	sentAt map[string]time.Time
+
 	failedAt     time.Time // when the last attempt was seen to fail, or zero
 	hasSucceeded bool      // the last attempt has reached an Alertmanager
 }
 
 // judge compares the counters with the last ones. A fault that was reported ends only with a success, or with a restart of Prometheus.
 func (s *sendTracker) judge(now time.Time, counts map[string]prom.SendCounts, isReported bool) finding {
-	var hasFailed, hasSent, hasEverFailed bool
+	var hasFailed, hasEverFailed bool
+	sentAt := map[string]time.Time{}
 	for address, after := range counts {
 		before, isKnown := s.counts[address]
 		hasEverFailed = hasEverFailed || after.Failed > 0
-		hasFailed = hasFailed || isKnown && after.Failed > before.Failed
-		hasSent = hasSent || isKnown && after.Failed == before.Failed && after.Sent > before.Sent
+		switch {
+		case !isKnown:
+		case after.Failed > before.Failed:
+			hasFailed = true
+		case after.Failed == before.Failed && after.Sent > before.Sent:
+			sentAt[address] = now
+		case now.Sub(s.sentAt[address]) < resendTime:
+			sentAt[address] = s.sentAt[address]
+		}
 	}
+	hasSent := len(sentAt) > 0
+	s.sentAt = sentAt
 	age := now.Sub(s.readAt)
 	s.counts = counts
 	s.readAt = now

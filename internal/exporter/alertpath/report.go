@@ -42,6 +42,8 @@ type reporter struct {
 	endedAt time.Time // zero while that fault lasts
 	unsent  []notify.Address
 	triedAt time.Time
+
+	postedAt time.Time // when an Alertmanager last accepted the fault from this process
 }
 
 func newReporter(cfg Config, m *memory) *reporter {
@@ -90,6 +92,7 @@ func (r *reporter) queue(f *Fault, endedAt time.Time) {
 	r.endedAt = endedAt
 	r.unsent = r.addresses
 	r.triedAt = time.Time{}
+	r.postedAt = time.Time{}
 }
 
 // send makes the attempt that is due. found is the result of the probe that was just made.
@@ -97,8 +100,10 @@ func (r *reporter) send(ctx context.Context, now time.Time, found Code) {
 	if r.fault == nil || now.Sub(r.triedAt) < retryInterval {
 		return
 	}
-	// If this machine was offline, the first attempt that works comes when the fault is over.
-	if isUnsent := r.endedAt.IsZero() && r.memory.SentAt.IsZero(); isUnsent && found != r.fault.Code {
+	// If this machine was off or offline, the first attempt that works comes when the fault is over. An alert that Alertmanager still has
+	// is renewed, because it would end otherwise.
+	isRenewal := now.Sub(r.postedAt) < alertLifetime
+	if r.endedAt.IsZero() && found != r.fault.Code && !isRenewal {
 		r.cfg.Log.Debug("a fault of the monitoring is not sent, because the last probe has not found it", "code", r.fault.Code)
 		return
 	}
@@ -206,7 +211,7 @@ func (r *reporter) postAlert(ctx context.Context, now time.Time) bool {
 		return err, nil
 	})
 	if r.endedAt.IsZero() && slices.Contains(errs, nil) {
-		r.memory.SentAt = cmp.Or(r.memory.SentAt, now)
+		r.postedAt = now
 	}
 	return !slices.ContainsFunc(errs, func(err error) bool { return err != nil })
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/prom"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 const (
@@ -30,7 +31,9 @@ type state struct {
 	isPrometheusDown, lacksJob, isDiskFull, lacksRules, lacksAlertmanager, needsLogin bool
 	isAlertmanagerDown, hasOtherPassword, lacksRoute                                  bool
 	isFiring, rejectsPrometheus                                                       bool
-	isPhoneDown                                                                       bool
+	isPhoneDown, isStarting, hasSilentAlertmanager, hasOtherBundle                    bool
+
+	failingPath string // of Prometheus
 }
 
 type message struct {
@@ -54,6 +57,7 @@ type site struct {
 	now, storedAt time.Time
 	loads         int
 	sent, failed  int
+	timedOut      int            // the alerts for a second Alertmanager
 	requests      map[string]int // by path
 	messages      []message
 	alerts        []prom.NewAlert
@@ -119,12 +123,18 @@ func (s *site) servePrometheus(w http.ResponseWriter, r *http.Request, alertmana
 	}
 
 	switch {
-	case s.isPrometheusDown:
+	case s.isStarting:
 		http.Error(w, "Service Unavailable", http.StatusServiceUnavailable)
+	case s.isPrometheusDown, r.URL.Path == s.failingPath:
+		w.WriteHeader(http.StatusBadGateway)
 	case s.needsLogin:
 		http.Error(w, "Unauthorized", http.StatusUnauthorized)
+	case r.FormValue("query") == metricname.NamesRecord:
+		answer(`{"resultType": "vector", "result": [%s]}`, s.hasOtherBundle,
+			`{"metric": {"__name__": "quorate:names", "jobs": "other,other-ceph", "prefix": "p_"}, "value": [1, "1"]}`)
 	case r.URL.Path == "/api/v1/query":
-		isStored := strings.Contains(r.FormValue("query"), prom.ExporterIDMetric) && s.now.Sub(s.storedAt) <= maxScrapeGap
+		query := r.FormValue("query")
+		isStored := strings.Contains(query, prom.ExporterIDMetric) && !strings.Contains(query, "other") && s.now.Sub(s.storedAt) <= maxScrapeGap
 		answer(`{"resultType": "vector", "result": [%s]}`, isStored, `{"metric": {"cluster": "pve"}, "value": [1, "7"]}`)
 	case r.URL.Path == "/api/v1/rules":
 		answer(`{"groups": [{"rules": [%s]}]}`, !s.lacksRules, `{"type": "alerting", "name": "NodeDown", "labels": {"subject": "quorum"}}`)
@@ -136,6 +146,9 @@ func (s *site) servePrometheus(w http.ResponseWriter, r *http.Request, alertmana
 		fmt.Fprintln(w, "prometheus_config_last_reload_success_timestamp_seconds", 1+s.loads)
 		fmt.Fprintf(w, "prometheus_notifications_sent_total{alertmanager=%q} %d\n", alertmanager+"/api/v2/alerts", s.sent)
 		fmt.Fprintf(w, "prometheus_notifications_errors_total{alertmanager=%q} %d\n", alertmanager+"/api/v2/alerts", s.failed)
+		if s.hasSilentAlertmanager {
+			fmt.Fprintln(w, `prometheus_notifications_errors_total{alertmanager="http://second/api/v2/alerts"}`, s.timedOut)
+		}
 	}
 }
 
@@ -213,6 +226,9 @@ func (s *site) advance() time.Time {
 			s.failed++
 		}
 	}
+	if s.isFiring && age%(75*time.Second) == roundInterval { // Prometheus counts the failure after its timeout
+		s.timedOut++
+	}
 	return s.now
 }
 
@@ -274,7 +290,7 @@ func TestTheMessageNamesTheMachineAndTheFirstStep(t *testing.T) {
 	s.wantSilence(state{}, time.Minute)
 	want := begins + "Prometheus does not answer\nReported since " + s.began.Add(59*time.Second).Local().Format(clockLayout) + `.
 
-Prometheus on monitor does not scrape the exporter, and does not answer: the answer is 503 Service Unavailable: Service Unavailable. ` +
+Prometheus on monitor does not scrape the exporter, and does not answer: the answer is 502 Bad Gateway. ` +
 		"The cluster may work, but you get no alert about it.\n\n" +
 		"First step: On monitor, run `systemctl restart prometheus`. If that fails, `journalctl -e -u prometheus` shows why.\n\n" +
 		"Status page: https://monitor:9921/"
@@ -293,6 +309,79 @@ func TestAlertsThatAlertmanagerRejectsAreAFaultUntilOneArrives(t *testing.T) {
 	s.restart()
 	s.wantSilence(state{}, 10*time.Minute)
 	s.wantOne(state{isFiring: true}, 5*time.Minute, ends+summary)
+}
+
+func TestOneOfTwoAlertmanagersIsEnough(t *testing.T) {
+	for phase := time.Duration(0); phase < idleInterval; phase += roundInterval {
+		s := newSite(t, nil)
+		s.wantSilence(state{}, time.Minute+phase)
+		s.wantSilence(state{isFiring: true, hasSilentAlertmanager: true}, 30*time.Minute)
+		s.wantOne(state{isFiring: true, hasSilentAlertmanager: true, rejectsPrometheus: true}, 10*time.Minute, begins+"Prometheus fails to send")
+	}
+}
+
+func TestTheValuesAreFoundInAJobThatNoBundleNames(t *testing.T) {
+	newSite(t, nil).wantSilence(state{hasOtherBundle: true}, 10*time.Minute)
+}
+
+func TestAPrometheusThatReadsItsDataIsNotToBeRestarted(t *testing.T) {
+	s := newSite(t, nil)
+	s.wantSilence(state{}, time.Minute)
+	text := s.wantOne(state{isPrometheusDown: true, isStarting: true}, 10*time.Minute, begins)
+	if strings.Contains(text, "systemctl restart") || !strings.Contains(text, "`journalctl -e -u prometheus`") {
+		t.Errorf("the message is:\n%s", text)
+	}
+}
+
+func TestScrapesThatAreTooRareAreOneFault(t *testing.T) {
+	s := newSite(t, func(s *site) { s.scrapeEvery = 5 * time.Minute })
+	if news := s.play(state{}, time.Hour); len(news) != 1 || !strings.Contains(news[0].text, "scrape_interval") {
+		t.Fatalf("the exporter sends %d messages, want one that names the interval: %v", len(news), news)
+	}
+	s.scrapeEvery = time.Minute
+	s.wantOne(state{}, 5*time.Minute, ends)
+}
+
+func TestAFaultDoesNotEndWhileItsLinkCannotBeRead(t *testing.T) {
+	for _, faults := range []state{
+		{isDiskFull: true, failingPath: "/api/v1/query"},
+		{lacksRules: true, failingPath: "/api/v1/query"},
+		{lacksRules: true, failingPath: "/api/v1/rules"},
+		{lacksAlertmanager: true, failingPath: "/api/v1/alertmanagers"},
+		{isFiring: true, rejectsPrometheus: true, failingPath: "/metrics"},
+	} {
+		t.Run(faults.failingPath, func(t *testing.T) {
+			readable := faults
+			readable.failingPath = ""
+
+			s := newSite(t, nil)
+			s.wantSilence(state{}, time.Minute)
+			s.wantOne(readable, 10*time.Minute, begins)
+			s.wantSilence(faults, 10*time.Minute)
+			s.wantOne(state{isFiring: true}, 5*time.Minute, ends)
+		})
+	}
+}
+
+func TestAFaultThatHasEndedWhileTheMachineWasOffIsNotSentAgain(t *testing.T) {
+	boot := func(s *site) {
+		s.wantSilence(state{}, time.Minute)
+		s.play(state{isPrometheusDown: true}, 10*time.Minute)
+		s.now = s.now.Add(8 * time.Hour)
+		s.alerts = nil
+		s.restart()
+	}
+
+	s := newSite(t, nil)
+	boot(s)
+	s.wantOne(state{}, 5*time.Minute, ends)
+
+	s = newSite(t, byHand)
+	boot(s)
+	s.play(state{}, 5*time.Minute)
+	if len(s.alerts) != 1 || s.alerts[0].EndsAt.After(s.now) {
+		t.Errorf("Alertmanager gets %+v, want only the end", s.alerts)
+	}
 }
 
 func TestRestartsAndPausesSendNothing(t *testing.T) {
