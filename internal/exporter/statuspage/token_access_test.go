@@ -34,10 +34,6 @@ func TestARejectedTokenIsAFaultOfTheExporter(t *testing.T) {
 
 			accept()
 			s.run(scrapeInterval)
-			if header := s.header(); strings.Contains(header, "NOT MONITORED") {
-				t.Errorf("after the repair: %s", header)
-			}
-			s.run(3 * time.Minute) // the warning about a URL ends with its next check in the background
 			s.wantHeader("lab: healthy")
 		})
 	}
@@ -51,6 +47,17 @@ func TestARejectedTokenIsAFaultOfTheExporter(t *testing.T) {
 		s.run(time.Minute)
 		s.wantOwnFault(pve.TokenRejected, rejected)
 		s.wantHeader("10.0.0.1:8006", "correct the token of the exporter")
+	})
+}
+
+func TestAURLThatStillFailsAfterTheRepairOfTheTokenIsReported(t *testing.T) {
+	smallCluster().play(t, func(s *site) {
+		accept := s.Inject(pvesim.Rule{Path: "/cluster/*", Status: http.StatusUnauthorized})
+		s.run(time.Minute)
+		s.Inject(pvesim.Rule{Node: 2, Path: "/cluster/*", Status: http.StatusUnauthorized})
+		accept()
+		s.run(2 * scrapeInterval)
+		s.wantHeader("NOT HEALTHY", "cannot use the URL 10.0.0.2:8006")
 	})
 }
 

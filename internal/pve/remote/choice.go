@@ -64,6 +64,9 @@ func (c *Cluster) recentChoice() (Choice, error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.lastErr != nil && err == nil {
+		c.recountFailures()
+	}
 	c.last, c.lastErr = choice, err
 	c.lastAt = time.Now()
 	c.isLastDropped = false

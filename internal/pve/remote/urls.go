@@ -70,6 +70,14 @@ func (c *Cluster) noteURL(v View) {
 	}
 }
 
+// recountFailures is for the end of a failure of all URLs, such as a rejected token, which says nothing about a single one. Each URL that has
+// failed is then in doubt, so it is checked at once. c.mu must be locked.
+func (c *Cluster) recountFailures() {
+	for _, e := range c.endpoints {
+		e.url.failures = 0
+	}
+}
+
 // noteShared records that different nodes have answered at a URL.
 func (c *Cluster) noteShared(index int) {
 	c.mu.Lock()
