@@ -162,7 +162,7 @@ func (w *Watch) observe(now time.Time, found finding) {
 	}
 
 	began := now.Add(-found.age)
-	if w.since.IsZero() {
+	if w.since.IsZero() || began.Before(w.since) { // a later probe can show that the scrapes had ended before
 		w.since = began
 	}
 	// One probe can meet a program while it starts.

@@ -239,12 +239,12 @@ func (s *site) wantSilence(faults state, d time.Duration) {
 	}
 }
 
-// wantOne returns the only message of some time, which must come within five minutes.
+// wantOne returns the only message of some time, which must come within five minutes, less the timeouts of real programs.
 func (s *site) wantOne(faults state, d time.Duration, start string) string {
 	s.t.Helper()
 	news := s.play(faults, d)
-	if len(news) != 1 || !strings.HasPrefix(news[0].text, start) || news[0].at > 5*time.Minute {
-		s.t.Fatalf("with %+v, the exporter sends %v, want one message %q within 5 minutes", faults, news, start)
+	if len(news) != 1 || !strings.HasPrefix(news[0].text, start) || news[0].at > 4*time.Minute+30*time.Second {
+		s.t.Fatalf("with %+v, the exporter sends %v, want one message %q in time", faults, news, start)
 	}
 	return news[0].text
 }
