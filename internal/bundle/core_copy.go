@@ -89,6 +89,16 @@ func (f PrometheusFile) MergeCore(exporters []TokenExporter, ruleFiles []string)
 	return m, err
 }
 
+// ClusterLabel returns the value that MergeCore gives the label cluster of an exporter. A job of the user that has its target decides it.
+func (f PrometheusFile) ClusterLabel(e TokenExporter) (string, error) {
+	root, _, err := readTheirJobs(f.Text)
+	if err != nil {
+		return "", err
+	}
+	_, group, err := e.takeJob(yamledit.Items(root, "scrape_configs"))
+	return group.Labels["cluster"], err
+}
+
 func (e TokenExporter) isTarget(n *yaml.Node) bool {
 	return slices.ContainsFunc(e.Targets, func(target string) bool { return strings.EqualFold(target, n.Value) })
 }

@@ -33,11 +33,43 @@ func (s *Stack) readAlertsFiles() (all []bundle.AlertsFile, _ error) {
 	return all, nil
 }
 
+// useLabelsOfJobs gives the files of readAlertsFiles the label cluster that their series have in Prometheus. It differs from the name of
+// the cluster if a job of the user was taken over.
+func (s *Stack) useLabelsOfJobs(files []bundle.AlertsFile) error {
+	text, err := s.readConfig(s.prometheus)
+	if err == nil {
+		text, err = s.withoutOurEntries(text)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", s.prometheus.config, err)
+	}
+
+	names := map[string]string{} // by label
+	for i, c := range s.want.Clusters {
+		label, err := s.prometheusFile(text).ClusterLabel(bundle.TokenExporter{Cluster: c.Name, Targets: s.targetsOf(c)})
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.prometheus.config, err)
+		}
+		if other, isTaken := names[label]; isTaken {
+			return fmt.Errorf("the clusters %s and %s both have the label cluster=%q from your job in %s, so the rules cannot tell them "+
+				"apart: remove for, severity, labels and groups from the alerts files", other, c.Name, label, s.prometheus.config)
+		}
+		names[label] = c.Name
+		files[i].Cluster = label
+	}
+	return nil
+}
+
 // coreText returns core.yaml with the keys of the alerts files.
 func (s *Stack) coreText() ([]byte, error) {
 	files, err := s.readAlertsFiles()
 	if err != nil {
 		return nil, err
+	}
+	if s.prometheus.owner != elsewhere && slices.ContainsFunc(files, hasRuleKeys) {
+		if err := s.useLabelsOfJobs(files); err != nil {
+			return nil, err
+		}
 	}
 	return bundle.CoreCopy(files, s.prometheus.owner != ours)
 }
@@ -94,5 +126,7 @@ func (s *Stack) alertsFileAdvice() (notes []engine.Change, _ error) {
 // hasRuleKeys reports whether an alerts file has a key that only the rules can apply.
 func (s *Stack) hasRuleKeys() bool {
 	files, _ := s.readAlertsFiles() // coreText reports the error
-	return slices.ContainsFunc(files, func(f bundle.AlertsFile) bool { return f.Config.RuleKeys() != nil })
+	return slices.ContainsFunc(files, hasRuleKeys)
 }
+
+func hasRuleKeys(f bundle.AlertsFile) bool { return f.Config.RuleKeys() != nil }

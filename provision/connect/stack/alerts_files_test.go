@@ -157,3 +157,20 @@ func TestABrokenAlertsFileStopsTheRunBeforeAnyChange(t *testing.T) {
 	d.write(alertsFileOf("pve"), strings.Replace(exampleOfTheManual(t), "max by", "most by", 1))
 	d.wantRefusal(d.withAlertsFile("pve", 9921), "promtool refuses a rule below groups in "+alertsFileOf("pve"))
 }
+
+func TestTheFileFollowsTheLabelOfAJobThatWasTakenOver(t *testing.T) {
+	d := newDebian(t).withTools()
+	d.installTheirs(prometheus, theirPrometheus+`  - job_name: quorate
+    static_configs:
+      - {targets: ['localhost:9921'], labels: {cluster: pve}}
+      - {targets: ['localhost:9931'], labels: {cluster: lab}}
+      - {targets: ['localhost:9941'], labels: {cluster: lab}}
+`)
+	d.write(alertsFileOf("pve"), "alerts: {StorageNearFull: {severity: critical, labels: {team: storage}}}\n")
+	for range 2 { // the second run finds the user's job as a comment
+		d.connect(d.withAlertsFile("pve", 9931))
+		d.wantFiring(coreYAML, map[string][]string{"16m": {storageAsShipped("pve"), storageAsChanged("lab")}})
+	}
+
+	d.wantRefusal(d.withAlertsFile("other", 9941), `the clusters pve and other both have the label cluster="lab"`)
+}
