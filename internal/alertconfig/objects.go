@@ -16,9 +16,6 @@ import (
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
-// maxObjects limits the exceptions of one alert, its overrides, and the spare nodes. Each object makes an expression of the full set longer.
-const maxObjects = 100
-
 const kindKeys = "guests, tags, resourcePools, nodes, storages, pools, disks, services"
 
 // expectedList describes a list of objects of one kind.
@@ -68,8 +65,8 @@ func (c *change) readExceptions(key, list *yaml.Node) error {
 	}
 
 	c.exempt = append(c.exempt, objects...)
-	if len(c.exempt) > maxObjects {
-		return errorAt(key.Line, "an alert can have at most %d exemptions: shorten the list, or use enabled: false", maxObjects)
+	if len(c.exempt) > normal.MaxObjects {
+		return errorAt(key.Line, "an alert can have at most %d exemptions: shorten the list, or use enabled: false", normal.MaxObjects)
 	}
 	return nil
 }
@@ -103,8 +100,8 @@ func (c *change) readOverrides(key, list *yaml.Node) error {
 			return err
 		case override.Objects == nil, math.IsNaN(override.Threshold):
 			return errorAt(item.Line, "an override needs objects and a threshold, such as %s", example)
-		case count > maxObjects:
-			return errorAt(item.Line, "the overrides of an alert can have at most %d objects: give the guests a tag, and name that", maxObjects)
+		case count > normal.MaxObjects:
+			return errorAt(item.Line, "the overrides of an alert can have at most %d objects: give the guests a tag, and name that", normal.MaxObjects)
 		}
 		c.overrides = append(c.overrides, override)
 	}
@@ -123,8 +120,8 @@ func (c *Config) readSpareNodes(key, list *yaml.Node) (err error) {
 	if c.spareNodes, err = readList(normal.Nodes, key, list); err != nil {
 		return err
 	}
-	if len(c.spareNodes) > maxObjects {
-		return errorAt(key.Line, "spareNodes can have at most %d nodes: shorten the list", maxObjects)
+	if len(c.spareNodes) > normal.MaxObjects {
+		return errorAt(key.Line, "spareNodes can have at most %d nodes: shorten the list", normal.MaxObjects)
 	}
 	return nil
 }

@@ -136,3 +136,26 @@ func TestOffersCanBeTakenOneAfterTheOther(t *testing.T) {
 		}
 	}
 }
+
+func TestNoOfferMakesAListTooLong(t *testing.T) {
+	guests := func(count int) string { return "guests: [" + strings.Repeat("100, ", count-1) + "100]" }
+	backup := normal.Warning{Alert: "GuestNotBackedUp", Objects: []normal.Object{{VMID: 205}, {VMID: 206}}}
+	memory := normal.Warning{Alert: "ContainerMemoryLow", Objects: []normal.Object{{VMID: 205}}, Used: 0.96}
+
+	for _, c := range []struct {
+		entry   string
+		warning normal.Warning
+		fits    bool
+	}{
+		{"{except: {" + guests(98) + "}}", backup, true},
+		{"{except: {tags: [lab], " + guests(98) + "}}", backup, false},
+		{"{overrides: [{threshold: 97, " + guests(99) + "}]}", memory, true},
+		{"{overrides: [{threshold: 97, " + guests(100) + "}]}", memory, false},
+	} {
+		file := "alerts:\n  " + c.warning.Alert + ": " + c.entry + "\n"
+		offer := unchecked(t, file).Offer(c.warning)
+		if _, err := Parse([]byte(edited(file, offer.Edit))); err != nil || (offer.Text != "") != c.fits || offer == (normal.Offer{}) {
+			t.Errorf("%.70q gets the offer %.70q, and then: %v", file, offer.Note+offer.Text, err)
+		}
+	}
+}

@@ -112,7 +112,7 @@ alerts:
 
 func TestMistakesInObjectsNameTheirLine(t *testing.T) {
 	testkit.Slow(t)
-	many := "[" + strings.Repeat("100, ", maxObjects) + "100]"
+	many := "[" + strings.Repeat("100, ", normal.MaxObjects) + "100]"
 	for entry, want := range map[string]string{
 		"NodeDown:\n    except: {nodes: [pve1]}":                                      "NodeDown cannot have exemptions",
 		"NodeMemoryLow:\n    except: {storages: [a]}":                                 "remove storages:, or use one of nodes",

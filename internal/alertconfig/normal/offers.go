@@ -10,6 +10,12 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
+// MaxObjects limits the exceptions of one alert, its overrides, and the spare nodes. Each object makes an expression of the full set longer.
+const MaxObjects = 100
+
+// listIsFull is the Note in place of an edit that would pass MaxObjects.
+const listIsFull = "The alerts file has no room for more objects of this alert. One item can name many: a tag of guests, or a node."
+
 // Offered returns the warnings for which the page and the runbooks offer lines.
 //
 // Each reports a lasting state that an owner can choose, the file can name its object whole, and a worse state has another alert or
@@ -60,6 +66,8 @@ func (s Settings) Offer(w Warning) Offer {
 		return s.offerThreshold(w, selectors[0])
 	case w.Alert == "NodeNotBack":
 		return Offer{Edit: s.Layout.add([]string{"spareNodes"}, items)}
+	case len(s.Alerts[w.Alert].Except)+len(items) > MaxObjects:
+		return Offer{Note: listIsFull}
 	}
 	return Offer{Edit: s.Layout.add([]string{"alerts", w.Alert, "except", string(selectors[0].Kind)}, items)}
 }
@@ -109,6 +117,14 @@ func (s Settings) offerThreshold(w Warning, one Selector) (offer Offer) {
 	if first >= 0 && len(overrides[first].Objects) == 1 && overrides[first].Objects[0].String() == one.String() {
 		offer.Edit = s.Layout.setThreshold(w.Alert, first, number)
 		return offer
+	}
+
+	count := 0
+	for _, o := range overrides {
+		count += len(o.Objects)
+	}
+	if count >= MaxObjects {
+		return Offer{Note: listIsFull}
 	}
 
 	item := fmt.Sprintf("{%s: [%s], threshold: %s}", one.Kind, quoteItem(one.item()), number)
