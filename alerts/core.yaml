@@ -1069,7 +1069,7 @@ groups:
       # That was so for 5 of the last 15 minutes.
       - alert: QuorateSourceDown
         expr: |
-          count_over_time(group by (cluster, source) (quorate_alert_value{alert="QuorateSourceDown"})[15m:15s]) > 18
+          count_over_time(group by (cluster, source) (quorate_alert_value{alert="QuorateSourceDown"} == 0)[15m:15s]) > 18
           and on (cluster, source) last_over_time(quorate_alert_value{alert="QuorateSourceDown"}[80s]) == 0
         for: 30s
         keep_firing_for: 2m

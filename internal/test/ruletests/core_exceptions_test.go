@@ -90,3 +90,17 @@ func TestAValueNearItsLimitIsOneWarning(t *testing.T) {
 			firesAt(name, 24*time.Minute, true), firesAt(name, 26*time.Minute, false))
 	}
 }
+
+func TestTheTimeOfAnExcuseDoesNotShortenTheWaitForASource(t *testing.T) {
+	const name = "QuorateSourceDown"
+	all := readCoreCases(t)
+	c := coreCase{
+		Series: []string{
+			`3 quorate_source_up{source="ceph"} = 0`,
+			`2 quorate_source_up{source="ceph"} = 1x39 0 1x39 0x160`, // one scrape after 10 minutes, and all after 20
+		},
+		settings: normal.Settings{Alerts: map[string]normal.Alert{name: {Except: []normal.Selector{{Kind: normal.Nodes, Name: "pve3"}}}}},
+	}
+	checks := []coreCheck{firesAt(name, 11*time.Minute, false), firesAt(name, 23*time.Minute, false), firesAt(name, 26*time.Minute, true)}
+	coreTest{Name: name, Interval: coreStep.String(), Input: c.input(t, all, coreJob{Name: "quorate"}), Checks: checks}.run(t, name)
+}
