@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/internal/prom"
@@ -127,6 +128,9 @@ func (p *prober) probeScrapes(ctx context.Context, now time.Time, seen scrapes) 
 	switch {
 	case err != nil && age > maxScrapeInterval && !prom.NeedsLogin(err):
 		return finding{code: PrometheusDown, cause: causeOf(err), age: age, isUnready: prom.HasStatus(err, http.StatusServiceUnavailable)}, false
+	case errors.Is(err, syscall.ECONNREFUSED) && p.cfg.Settings.Stack.PrometheusUnit != "" && now.Sub(p.failsSince) > maxScrapeInterval:
+		// No firewall is between the two programs, so the scrapes are those of another Prometheus.
+		return finding{code: PrometheusDown, cause: causeOf(err), age: now.Sub(p.failsSince)}, false
 	case age > maxScrapeGap && p.cfg.IsOnNode && answers:
 		p.cfg.Log.Debug("a missing scrape of this node is left to the alert rules")
 		return finding{}, true

@@ -539,3 +539,21 @@ func TestSettingsAreReadBackAndTheirErrorHasNoSecret(t *testing.T) {
 		}
 	}
 }
+
+func TestTheScrapesOfAnotherPrometheusDoNotHideThatOursIsDead(t *testing.T) {
+	closed := httptest.NewServer(http.NotFoundHandler())
+	closed.Close()
+	s := newSite(t, nil)
+	s.wantSilence(state{}, 10*time.Minute)
+
+	s.watch.prober.client.Prometheus = closed.URL
+	s.wantSilence(state{}, 2*time.Minute) // as in a restart
+	s.watch.prober.client.Prometheus = s.cfg.Prometheus
+	s.wantSilence(state{}, 10*time.Minute)
+
+	s.watch.prober.client.Prometheus = closed.URL
+	news := s.play(state{}, 5*time.Minute)
+	if len(news) != 1 || !strings.Contains(news[0].text, "Prometheus does not answer") {
+		t.Errorf("the exporter sends %v, want one message about Prometheus", news)
+	}
+}
