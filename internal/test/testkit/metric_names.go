@@ -25,6 +25,10 @@ func MetricNames(t testing.TB, root string) map[string]string {
 		}
 	}
 
+	for _, identifier := range []string{"AnyJob", "CompatPrefix", "NamesRecord"} { // these belong to Names, and are no metrics of the exporter
+		delete(names, identifier)
+	}
+
 	if len(names) < 100 {
 		t.Fatalf("only %d constants of the package metricname were found below %s", len(names), root)
 	}
