@@ -74,6 +74,7 @@ func TestTheAdviceOfConnectForAWrongAssumptionWorks(t *testing.T) {
 func TestTheAdviceOfConnectForALaterExporterWorks(t *testing.T) {
 	b := newConnectBundle(t, "")
 	b.merge()
-	b.file.Text = append(b.file.Text, "- {job_name: ceph, static_configs: [{targets: ['a:9283']}]}\n"...)
+	const jobs, ceph = "scrape_configs:\n", "- {job_name: ceph, static_configs: [{targets: ['a:9283']}]}\n"
+	b.file.Text = []byte(strings.Replace(string(b.file.Text), jobs, jobs+ceph, 1))
 	b.follow(b.merge())
 }

@@ -93,7 +93,9 @@ func TestBundleAdaptsEachCoreAlert(t *testing.T) {
 			}
 			for _, matchers := range parser.ExtractSelectors(tree) {
 				text := fmt.Sprint(matchers)
-				if !strings.Contains(text, `job=~"mine|mine-ceph"`) || regexp.MustCompile(`__name__="(pve|ceph)_`).MatchString(text) {
+				isOwnAlert := text == `[alertname="`+r.Alert+`" alertstate="firing" subject!="" __name__="ALERTS"]` // it has no job
+				isOurs := isOwnAlert || strings.Contains(text, `job=~"mine|mine-ceph"`)
+				if !isOurs || regexp.MustCompile(`__name__="(pve|ceph)_`).MatchString(text) {
 					t.Errorf("%s reads %s", r.Alert, text)
 				}
 			}
