@@ -35,6 +35,7 @@ func readByProgram() []string {
 		"quorate:problem:since",
 		"quorate:quorum_lost:since",
 		"quorate:quorum_lost:start",
+		"quorate:storage_away",
 		"quorate:vm_paused:seconds",
 	}
 }
