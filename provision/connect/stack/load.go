@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
@@ -124,8 +124,8 @@ func (s *Stack) lastReload(ctx context.Context, svc service) (lastSuccess time.T
 
 // The lines that Prometheus 2 and 3, and Alertmanager, write after a reload. With a higher log level, that of a success is missing.
 var (
-	loggedFailure = regexp.MustCompile(`Error (re)?loading config|Loading configuration file failed|failed to apply new config`)
-	loggedSuccess = regexp.MustCompile(`Completed loading of configuration file`)
+	loggedFailure = lazyregexp.New(`Error (re)?loading config|Loading configuration file failed|failed to apply new config`)
+	loggedSuccess = lazyregexp.New(`Completed loading of configuration file`)
 )
 
 // hasLoadedByLog is for a service whose API needs a login of the user.

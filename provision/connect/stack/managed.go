@@ -2,16 +2,17 @@ package stack
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 var (
 	// managingTool matches a comment that names a tool, and what it does with the file.
-	managingTool = regexp.MustCompile(`(?i)` + tools + `.*` + toolVerbs + `|` + toolVerbs + `.*` + tools)
+	managingTool = lazyregexp.New(`(?i)` + tools + `.*` + toolVerbs + `|` + toolVerbs + `.*` + tools)
 	// overwritten matches the other usual warnings, which can lack the name of the tool.
-	overwritten = regexp.MustCompile(`(?i)(do not|don't) (manually )?(edit|modify)|be (overwritten|lost|reverted)|` +
+	overwritten = lazyregexp.New(`(?i)(do not|don't) (manually )?(edit|modify)|be (overwritten|lost|reverted)|` +
 		`(auto-?|automatically |machine[- ])generated|generated automatically|(file|config\w*) (is|was|has been) (managed|generated)`)
 )
 
@@ -31,7 +32,7 @@ func managedNotice(text []byte) string {
 		head = append(head, strings.Trim(line, "#* \t"))
 	}
 
-	for _, pattern := range []*regexp.Regexp{managingTool, overwritten} {
+	for _, pattern := range []*lazyregexp.Regexp{managingTool, overwritten} {
 		if i := slices.IndexFunc(head, pattern.MatchString); i >= 0 {
 			return head[i]
 		}
