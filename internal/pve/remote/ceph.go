@@ -8,6 +8,7 @@ import (
 )
 
 // slowCephRequest is the time after which a request for Ceph raises the doubt whether the pvedaemon of the chosen node works.
+// The pace of that node adds to it.
 const slowCephRequest = time.Second
 
 // A CephAPI sends the requests for one read of Ceph, one after the other. They share one choice of a node, until a request fails.
@@ -48,7 +49,7 @@ func (a *CephAPI) send(ctx context.Context, path string) ([]byte, error) {
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	doubt := time.AfterFunc(slowCephRequest, func() {
+	doubt := time.AfterFunc(slowCephRequest+a.cluster.endpoints[view.index].pace.twice(), func() {
 		a.cluster.markFailure()
 		if choice, err := a.cluster.newChoice(view.index); err == nil && choice.Quorate && choice.index != view.index {
 			cancel()

@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	// headStart is how long only the first endpoint is asked.
-	headStart = 500 * time.Millisecond
+	// secondRound is the number of endpoints that are asked if the first has not answered in its head start.
+	secondRound = 2
 	// quorumWait is how long a choice waits for the other nodes after one has answered without quorum. If they all had none at their
 	// last read either, it waits only for returnWait.
 	quorumWait = 3 * time.Second
 	returnWait = 500 * time.Millisecond
-	// choiceLifetime lets the collectors of one scrape share a choice.
+	// choiceLifetime lets the collectors of one scrape share a choice. The pace of the chosen endpoint adds to it.
 	choiceLifetime = 100 * time.Millisecond
 )
 
@@ -49,11 +49,11 @@ func (c *Cluster) chooseNode(ctx context.Context) (Choice, error) {
 	}
 }
 
-// recentChoice returns the last choice if it is younger than choiceLifetime, and otherwise a new one.
+// recentChoice returns the last choice if it is still shared, and otherwise a new one.
 func (c *Cluster) recentChoice() (Choice, error) {
 	c.mu.Lock()
 	choice, err := c.last, c.lastErr
-	isRecent := time.Since(c.lastAt) < choiceLifetime && !c.isLastDropped
+	isRecent := time.Since(c.lastAt) < choiceLifetime+c.endpoints[choice.index].pace.twice() && !c.isLastDropped
 	first := c.first
 	c.mu.Unlock()
 	if isRecent {
@@ -76,13 +76,24 @@ func (c *Cluster) recentChoice() (Choice, error) {
 	return choice, err
 }
 
-// newChoice asks the endpoint first. Unless that reports quorum within headStart, it asks all others too.
+// newChoice asks the endpoints in up to three rounds, until one reports quorum: the first, then two more, and then the rest. Each request
+// takes one of the three workers of a node's pvedaemon, so a cluster that is only slow must not get one on each node.
 func (c *Cluster) newChoice(first int) (Choice, error) {
 	arrived := make(chan View, len(c.endpoints))
-	go func() { arrived <- c.currentView(first) }()
+	unasked := c.inOrder(first)
+	ask := func(n int) {
+		n = min(n, len(unasked))
+		for _, i := range unasked[:n] {
+			go func() { arrived <- c.currentView(i) }()
+		}
+		unasked = unasked[n:]
+	}
+
+	pace := &c.endpoints[first].pace
+	round, nextRound := secondRound, time.After(pace.headStart())
+	ask(1)
 
 	views := map[int]View{}
-	askOthers := time.After(headStart)
 	var giveUp <-chan time.Time
 	for len(views) < len(c.endpoints) {
 		select {
@@ -91,26 +102,39 @@ func (c *Cluster) newChoice(first int) (Choice, error) {
 				return Choice{View: v}, nil
 			}
 			views[v.index] = v
-			if askOthers != nil {
-				askOthers = time.After(0)
-			}
-			if v.Err == nil && giveUp == nil {
+			if v.Err == nil && giveUp == nil { // any other node can be the one with quorum
+				ask(len(unasked))
 				giveUp = time.After(c.waitForOthers())
 			}
-
-		case <-askOthers:
-			askOthers = nil
-			for i := range c.endpoints {
-				if i != first {
-					go func() { arrived <- c.currentView(i) }()
-				}
+			if len(views)+len(unasked) == len(c.endpoints) { // no answer is still to come
+				nextRound = time.After(0)
 			}
+
+		case <-nextRound:
+			ask(round)
+			round, nextRound = len(unasked), time.After(pace.patience())
 
 		case <-giveUp:
 			return c.bestOf(views)
 		}
 	}
 	return c.bestOf(views)
+}
+
+// inOrder returns the indexes of all endpoints: first, then those that had quorum at their last read, and then the others.
+func (c *Cluster) inOrder(first int) []int {
+	likely := []int{first}
+	var others []int
+	for i, e := range c.endpoints {
+		switch {
+		case i == first:
+		case e.lacksQuorum.Load():
+			others = append(others, i)
+		default:
+			likely = append(likely, i)
+		}
+	}
+	return append(likely, others...)
 }
 
 func (c *Cluster) waitForOthers() time.Duration {

@@ -11,13 +11,9 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-const (
-	// statusLifetime is how long an answer to /cluster/status can be confirmed. So long, the addresses of the nodes and the version of
-	// corosync.conf can be old. It is above checkInterval, so that with one URL the checks renew the answer.
-	statusLifetime = 70 * time.Second
-	// confirmTimeout leaves enough of viewTimeout for /cluster/status.
-	confirmTimeout = time.Second
-)
+// statusLifetime is how long an answer to /cluster/status can be confirmed. So long, the addresses of the nodes and the version of
+// corosync.conf can be old. It is above checkInterval, so that with one URL the checks renew the answer.
+const statusLifetime = 70 * time.Second
 
 // A knownStatus is the last answer to /cluster/status at a URL, if it can be confirmed.
 type knownStatus struct {
@@ -41,13 +37,13 @@ func (c *Cluster) readOrConfirm(ctx context.Context, v *View) error {
 }
 
 // readStatus fills in a view from /cluster/status. An answer without quorum is not kept, because it does not show which nodes are online.
-// Neither is that of a slow node, whose confirmation would time out.
+// Neither is that of a very slow node, whose confirmation would time out.
 func (c *Cluster) readStatus(ctx context.Context, v *View) error {
 	began := time.Now()
 	err := v.read(ctx)
 
 	var known knownStatus
-	if err == nil && v.Quorate && time.Since(began) < headStart {
+	if err == nil && v.Quorate && time.Since(began) < tooSlowToConfirm {
 		known = knownStatus{members: v.Members, at: began}
 	}
 
@@ -59,7 +55,7 @@ func (c *Cluster) readStatus(ctx context.Context, v *View) error {
 
 // confirm takes over members, if the same node answers, and has quorum. After an error it returns false, and /cluster/status decides.
 func (c *Cluster) confirm(ctx context.Context, v *View, members pve.Members) bool {
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.endpoints[v.index].pace.patience())
 	defer cancel()
 
 	ha, err := pve.ReadHACurrent(ctx, v.Client)
@@ -84,7 +80,7 @@ func (c *Cluster) confirm(ctx context.Context, v *View, members pve.Members) boo
 // confirmMembers reports whether the resources show the same nodes online and offline as a confirmed view. It returns false after an error.
 func (c *Cluster) confirmMembers(ctx context.Context, v View) bool {
 	v.resources.start(ctx)
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.endpoints[v.index].pace.patience())
 	defer cancel()
 
 	all, err := v.resources.result(ctx)

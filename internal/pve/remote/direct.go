@@ -13,7 +13,7 @@ import (
 )
 
 // directConnectTimeout is how long a request waits for a connection to the URL of its node. It leaves time to ask the chosen node.
-const directConnectTimeout = headStart
+const directConnectTimeout = minHeadStart
 
 // A sendFunc sends one request.
 type sendFunc func(context.Context, *pve.Client) error

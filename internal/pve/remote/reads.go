@@ -9,9 +9,13 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// fromChosen calls read with the client of the chosen node.
-func fromChosen[T any](ctx context.Context, c *Cluster, read func(*pve.Client, context.Context) (T, error)) (T, error) {
-	return fromView(ctx, c, func(v View) (T, error) { return read(v.Client, ctx) })
+// fromChosen calls read with the client of withLastChosen.
+func fromChosen[T any](ctx context.Context, c *Cluster, read func(*pve.Client, context.Context) (T, error)) (value T, err error) {
+	err = c.withLastChosen(ctx, func(client *pve.Client) (err error) {
+		value, err = read(client, ctx)
+		return err
+	})
+	return value, err
 }
 
 // fromView calls read with the view of the chosen node.

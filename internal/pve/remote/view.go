@@ -21,6 +21,7 @@ type endpoint struct {
 	client  *pve.Client
 	hasPort bool // the user has written one in the URL
 	reading singleflight.Group
+	pace    pace
 	// lacksQuorum is set if the last read has failed or has shown no cluster with quorum.
 	lacksQuorum atomic.Bool
 	// foreign is set if the last answer was from a node outside of the cluster. Cluster.mu guards it.
@@ -67,6 +68,7 @@ func (c *Cluster) viewWith(index int, read func(context.Context, *View) error) V
 		ctx, cancel := context.WithTimeout(context.Background(), viewTimeout)
 		defer cancel()
 
+		began := time.Now()
 		v := View{Client: e.client, index: index}
 		err := read(ctx, &v)
 		if err == nil {
@@ -79,6 +81,7 @@ func (c *Cluster) viewWith(index int, read func(context.Context, *View) error) V
 			}
 			v = View{Client: e.client, index: index, Err: f}
 		}
+		e.pace.note(v, time.Since(began))
 		e.lacksQuorum.Store(!v.isQuorateMember())
 		c.noteURL(v)
 		return v, nil
