@@ -66,6 +66,8 @@ const (
 	StorageUnavailable        Code = "StorageUnavailable"
 	DiskDamaged               Code = "DiskDamaged"
 	BackupFailed              Code = "BackupFailed"
+	GuestBackupCorrupt        Code = "GuestBackupCorrupt"
+	GuestBackupMissing        Code = "GuestBackupMissing"
 	GuestBackupOld            Code = "GuestBackupOld"
 	GuestNotBackedUp          Code = "GuestNotBackedUp"
 	ReplicationFailed         Code = "ReplicationFailed"

@@ -73,6 +73,7 @@ type State struct {
 	// Only an exporter fills the next fields, for the nodes that it watches.
 	FailedReplications []FailedReplication
 	OverdueBackups     []OverdueBackup
+	Backups            Backups // those on a Proxmox Backup Server cover all nodes
 
 	// Services has the recent states of some units, by unit and node. A unit has no entry if nothing asks for it.
 	Services map[string]map[string]pve.ServiceState

@@ -21,6 +21,8 @@ const (
 	FailedReplication Kind = "failedReplication"
 	FailedService     Kind = "failedService"
 	NoBackupJob       Kind = "noBackupJob"
+	MissingBackup     Kind = "missingBackup"
+	CorruptBackup     Kind = "corruptBackup"
 )
 
 const (

@@ -50,6 +50,7 @@ type ClusterWatch struct {
 	pauses  pauseWatch
 
 	lastBackups  lastBackups
+	backupStarts lastBackups // has the starts of the tasks in place of their ends
 	replications slowFact[[]configuredReplication]
 	schedules    *apiSchedules
 	failover     *apiFailover // nil without EnableForecast
@@ -82,8 +83,8 @@ type ClusterView struct {
 	// Failures has the nodes that keep the sources of the watch down.
 	Failures []source.NodeFailure
 
-	vms     map[pve.GuestID]vmHistory // nil if the guests were not read
-	backups map[string]BackupTimes
+	vms                   map[pve.GuestID]vmHistory // nil if the guests were not read
+	backups, backupStarts map[string]BackupTimes
 	// backupsReadAfter is the time after which the logs of all online nodes are read. It is nil while one has not begun.
 	backupsReadAfter *time.Time
 }

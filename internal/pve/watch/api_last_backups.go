@@ -84,6 +84,7 @@ func (n *nodeWatch) readBackupLogs(ctx context.Context) {
 func (c *ClusterWatch) addBackupsOf(t NodeTask, log string) {
 	guests, storage := savedGuests(log)
 	guests = slices.DeleteFunc(guests, c.isReplacedAfter(savedAt(t)))
+	c.backupStarts.add(guests, storage, t.Start) // first, so that a view has the start of each backup
 	c.lastBackups.add(guests, storage, savedAt(t))
 }
 
@@ -120,6 +121,7 @@ func (v ClusterView) LastBackups(guest, node string) BackupTimes {
 // addLastBackups completes a view that has its nodes. In this order, it has each log that they count as read.
 func (c *ClusterWatch) addLastBackups(v *ClusterView) {
 	v.backups = c.lastBackups.all()
+	v.backupStarts = c.backupStarts.all()
 
 	var readAfter time.Time
 	for _, n := range v.Nodes {

@@ -95,7 +95,7 @@ func (v ClusterView) BackupEvidence(node string, now time.Time) (BackupEvidence,
 		return BackupEvidence{}, false
 	}
 
-	e := BackupEvidence{Now: now.In(own.Zone), Tasks: own.Tasks, Failed: own.FailedBackups, Replaced: map[string]time.Time{}, SeesAllNodes: true}
+	e := BackupEvidence{Now: now.In(own.Zone), Tasks: own.Tasks, Failed: own.FailedBackups, Replaced: v.ReplacedGuests(), SeesAllNodes: true}
 	for _, n := range v.Nodes {
 		isRead := n.backupsReadAfter != nil && n.backupsReadAfter.IsZero()
 		switch {
@@ -103,10 +103,6 @@ func (v ClusterView) BackupEvidence(node string, now time.Time) (BackupEvidence,
 			e.HasUnreadLogs = true
 		case n.isOnline && !n.HasAllTasks, !isRead:
 			e.SeesAllNodes = false
-		}
-
-		for id, at := range n.Tasks.Replaced {
-			e.Replaced[id] = later(e.Replaced[id], at)
 		}
 	}
 
