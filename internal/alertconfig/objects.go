@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
-const kindKeys = "guests, tags, resourcePools, nodes, storages, pools, disks, services"
+const kindKeys = "guests, tags, resourcePools, nodes, storages, pools, disks, services, mountPoints"
 
 // expectedList describes a list of objects of one kind.
 func expectedList(kind normal.Kind) string {
@@ -29,6 +29,8 @@ func expectedList(kind normal.Kind) string {
 		return "a list of tags, such as [lab, test]"
 	case normal.Disks:
 		return "a list of serial numbers, such as [S4EVNX0N123456, S4EVNX0N654321 on pve1]"
+	case normal.MountPoints:
+		return `a list of mount points as the status page shows them, such as [/boot, /var/lib/mysql in 100, 'D:\ in 101']`
 	case normal.ResourcePools:
 		return "a list of names, such as [one, other@CLUSTER]"
 	}
@@ -173,6 +175,10 @@ func matchersOf(alert string, o normal.Selector) (all []string) {
 
 	if o.Node != "" {
 		return []string{constantMatcher(o.Cluster, "node", o.Node, label, o.Name)}
+	}
+
+	if o.Guest != "" {
+		return []string{constantMatcher(o.Cluster, "id", pve.GuestIDOfKind(pve.KindVM, o.Guest).Label(), label, o.Name)}
 	}
 
 	values := []string{o.Name}

@@ -169,6 +169,14 @@ const (
 	NodeMemoryLow          Code = "NodeMemoryLow"
 )
 
+// Codes of guests that run and do not work, and of wrong clocks. Each is the name of an alert and of its runbook.
+const (
+	GuestStuck     Code = "GuestStuck"
+	NodeClockWrong Code = "NodeClockWrong"
+	VMDiskFull     Code = "VMDiskFull"
+	VMDiskNearFull Code = "VMDiskNearFull"
+)
+
 // Codes of the alerts about past events. They count as risks, because nothing is broken now.
 const (
 	GuestKilledForMemory     Code = "GuestKilledForMemory"

@@ -73,7 +73,10 @@ type State struct {
 	// Only an exporter fills the next fields, for the nodes that it watches.
 	FailedReplications []FailedReplication
 	OverdueBackups     []OverdueBackup
-	Backups            Backups // those on a Proxmox Backup Server cover all nodes
+	Inside             map[int]pve.VMInside // of each running VM, by VMID
+	Stuck              []pve.StuckGuest
+	ClockErrors        map[string]time.Duration // how far the clock of a node is from the others, in either direction
+	Backups            Backups                  // those on a Proxmox Backup Server cover all nodes
 
 	// Services has the recent states of some units, by unit and node. A unit has no entry if nothing asks for it.
 	Services map[string]map[string]pve.ServiceState

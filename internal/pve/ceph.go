@@ -148,17 +148,3 @@ func ReadCephConf(ctx context.Context, api API, node string) (map[string]string,
 	}
 	return conf["global"], err
 }
-
-// ReadCephPackage returns the version of the package ceph on a node, or "" if it is not installed.
-func ReadCephPackage(ctx context.Context, api API, node string) (string, error) {
-	packages, err := Read[[]Settings](ctx, api, "/nodes/"+node+"/apt/versions")
-	if err != nil {
-		return "", err
-	}
-	for _, p := range packages {
-		if p["Package"] == "ceph" && p["CurrentState"] == "Installed" {
-			return cmp.Or(p["OldVersion"], p["Version"]), nil // OldVersion is the installed one; Version can be a pending update
-		}
-	}
-	return "", nil
-}

@@ -1,6 +1,9 @@
 package pve
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // A GuestLock is the lock in the configuration of a guest, or "". A locked guest cannot be migrated or backed up.
 type GuestLock string
@@ -21,10 +24,16 @@ const (
 // A lockRow says what a lock means.
 type lockRow struct {
 	holder lockHolder
+	limit  time.Duration // see TimeLimit
 	// advice says what to do if no task holds the lock. It is a format for Sprintf with three arguments: the program (qm or pct), the VMID
 	// and the node.
 	advice string
 }
+
+const (
+	shortWork = time.Hour
+	longWork  = 6 * time.Hour // it goes through whole disks
+)
 
 const (
 	unlockCommand    = "`%[1]s unlock %[2]d` on %[3]s"
@@ -36,26 +45,26 @@ const (
 // qemu-server also sets three locks that its option does not list: restore in QemuServer.pm, and destroyed and import in
 // src/PVE/API2/Qemu.pm.
 var guestLocks = map[GuestLock]lockRow{
-	"backup":          {heldByBackup, adviceUnlock},
-	"snapshot":        {heldByTask, adviceUnlock + ", and delete the unfinished snapshot"},
-	"snapshot-delete": {heldByTask, adviceUnlock + ", and delete the snapshot again"},
-	"rollback":        {heldByTask, "its disks can be from different times: run " + unlockCommand + ", and repeat the rollback"},
-	"disk":            {heldByTask, adviceUnlock},
-	"suspending":      {heldByTask, adviceUnlock},
-	"destroyed":       {heldByTask, "its removal is not complete: run " + unlockCommand + ", and remove it again"},
+	"backup":          {heldByBackup, longWork, adviceUnlock},
+	"snapshot":        {heldByTask, shortWork, adviceUnlock + ", and delete the unfinished snapshot"},
+	"snapshot-delete": {heldByTask, shortWork, adviceUnlock + ", and delete the snapshot again"},
+	"rollback":        {heldByTask, shortWork, "its disks can be from different times: run " + unlockCommand + ", and repeat the rollback"},
+	"disk":            {heldByTask, longWork, adviceUnlock},
+	"suspending":      {heldByTask, shortWork, adviceUnlock},
+	"destroyed":       {heldByTask, longWork, "its removal is not complete: run " + unlockCommand + ", and remove it again"},
 
-	"create":  {heldByCreation, adviceIncomplete},
-	"clone":   {heldByTask, adviceIncomplete},
-	"import":  {heldByTask, adviceIncomplete},
-	"restore": {heldByTask, adviceIncomplete},
+	"create":  {heldByCreation, longWork, adviceIncomplete},
+	"clone":   {heldByTask, longWork, adviceIncomplete},
+	"import":  {heldByTask, longWork, adviceIncomplete},
+	"restore": {heldByTask, longWork, adviceIncomplete},
 
-	"migrate": {heldByMigration, "it can have moved to another node or cluster, and must not run twice: " +
+	"migrate": {heldByMigration, longWork, "it can have moved to another node or cluster, and must not run twice: " +
 		"read the log of its last migration on %[3]s before you remove the lock"},
 
-	"mounted": {heldByCommand, "its file system is mounted on the node: end that with `%[1]s unmount %[2]d` on %[3]s"},
-	"fstrim":  {heldByCommand, "wait for the end of `%[1]s fstrim`, or, if it does not run, " + adviceUnlock},
+	"mounted": {heldByCommand, shortWork, "its file system is mounted on the node: end that with `%[1]s unmount %[2]d` on %[3]s"},
+	"fstrim":  {heldByCommand, shortWork, "wait for the end of `%[1]s fstrim`, or, if it does not run, " + adviceUnlock},
 
-	"suspended": {heldUntilStart, "it is hibernated: start it with `%[1]s start %[2]d` on %[3]s"},
+	"suspended": {heldUntilStart, 0, "it is hibernated: start it with `%[1]s start %[2]d` on %[3]s"},
 }
 
 // GuestLocks returns all locks that this package knows, sorted.
@@ -85,6 +94,14 @@ func (l GuestLock) EndsWithTask() bool {
 	}
 
 	return false
+}
+
+// TimeLimit returns how long the lock may keep a guest from running, if no earlier duration is known. It is 0 for a lock without a limit.
+func (l GuestLock) TimeLimit() time.Duration {
+	if row, listed := guestLocks[l]; listed {
+		return row.limit
+	}
+	return shortWork
 }
 
 // LockAdvice says what to do about the lock of the guest if no task holds it.

@@ -18,6 +18,9 @@ const (
 // StatusPaused is the status of a VM that a command has paused, or that has arrived by a migration and has not been resumed.
 const StatusPaused GuestStatus = "paused"
 
+// StatusAsleep is the status of a VM whose operating system has suspended it to RAM.
+const StatusAsleep GuestStatus = "suspended"
+
 // An Activity is what a GuestStatus means.
 type Activity int
 
@@ -60,7 +63,7 @@ var guestStatuses = map[GuestStatus]Activity{
 	"colo":           Running,
 
 	StatusPaused: Paused,
-	"suspended":  Paused,
+	StatusAsleep: Paused,
 	"debug":      Paused,
 
 	"prelaunch": NotBooted,

@@ -55,6 +55,8 @@ func scopeOf(alert string, one Selector) string {
 		return "each " + kinds[0].Noun() + " on " + one.String()
 	case one.Kind.CanBeOnNode() && one.Kind != Disks && one.Node == "" && hasNodes: // only one disk has a serial number
 		return one.String() + " on all nodes"
+	case one.Kind == MountPoints && one.Guest == "":
+		return one.String() + " in all VMs"
 	}
 	return one.String()
 }

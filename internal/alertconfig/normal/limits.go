@@ -54,12 +54,15 @@ var limits = [...]Limit{
 	{Alert: "DiskWearOut", Default: 85, Unit: Percent},
 	{Alert: "MigrationLongPause", Default: 5, Unit: Seconds}, // of one part of the pause; the full set adds the parts, and has its own default
 	{Alert: "NodeCertificateExpires", Default: 14, Unit: DaysLeft},
+	{Alert: "NodeClockWrong", Default: 60, Unit: Seconds},
 	{Alert: "NodeMemoryLow", Default: 90, Unit: Percent},
 	{Alert: "QuorateTokenExpires", Default: 7, Unit: DaysLeft, IsFixed: true},
 	{Alert: "StorageFull", Default: 98, Unit: Percent},
 	{Alert: "StorageNearFull", Default: 90, Unit: Percent},
 	{Alert: "ThinPoolMetadataFull", Default: 95, Unit: Percent, IsFixed: true},
 	{Alert: "ThinPoolMetadataNearFull", Default: ThinMetadataPercent, Unit: Percent},
+	{Alert: "VMDiskFull", Default: 98, Unit: Percent},
+	{Alert: "VMDiskNearFull", Default: 90, Unit: Percent},
 }
 
 // Limits returns all limits, in the order of their alerts' names.

@@ -13,6 +13,7 @@ type Kind string
 
 // The kinds of objects.
 const (
+	MountPoints   Kind = "mountPoints" // of file systems in VMs
 	Guests        Kind = "guests"
 	Tags          Kind = "tags"
 	ResourcePools Kind = "resourcePools"
@@ -25,7 +26,7 @@ const (
 
 // Kinds returns all kinds, the most specific first.
 func Kinds() []Kind {
-	return []Kind{Guests, Tags, ResourcePools, Storages, Pools, Disks, Services, Nodes}
+	return []Kind{MountPoints, Guests, Tags, ResourcePools, Storages, Pools, Disks, Services, Nodes}
 }
 
 // CanBeOnNode reports whether an item of the kind can name the node of its object, as "rpool on pve2" does.
@@ -33,8 +34,11 @@ func (k Kind) CanBeOnNode() bool { return k == Storages || k == Pools || k == Di
 
 // Noun returns the word for one object of the kind.
 func (k Kind) Noun() string {
-	if k == ResourcePools {
+	switch k {
+	case ResourcePools:
 		return "resource pool"
+	case MountPoints:
+		return "mount point"
 	}
 	return strings.TrimSuffix(string(k), "s")
 }
@@ -61,6 +65,8 @@ func (k Kind) LabelIn(alert string) string {
 		have, want = alertlabels.Object(alert), []string{"serial"}
 	case Services:
 		have, want = alertlabels.Object(alert), []string{"daemon"}
+	case MountPoints:
+		have, want = alertlabels.Object(alert), []string{"mountpoint"}
 	}
 
 	for _, alternatives := range have {
@@ -90,6 +96,7 @@ type Object struct {
 	Pool         string
 	Serial       string
 	Service      string
+	MountPoint   string
 	Node         string // "" for a shared storage
 }
 
@@ -110,6 +117,8 @@ func (o Object) NameAs(k Kind) string {
 		return o.Serial
 	case Services:
 		return o.Service
+	case MountPoints:
+		return o.MountPoint
 	case Nodes:
 		return o.Node
 	}

@@ -6,24 +6,30 @@ import (
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
-// A Selector is one item of a list in the file: NAME, then " on NODE" and "@CLUSTER" if it has these.
+// A Selector is one item of a list in the file: NAME, then " on NODE" or " in VMID", and "@CLUSTER" if it has these.
 type Selector struct {
 	Kind    Kind
 	Name    string
 	Node    string // "" for all nodes
+	Guest   string // the VMID of a mount point; "" for all VMs
 	Cluster string // "" for all clusters
 	Line    int
 }
 
-const onNode = " on "
+const (
+	onNode  = " on "
+	inGuest = " in "
+)
 
 var (
-	guestName   = lazyregexp.New(`^[1-9][0-9]{2,8}$`)
-	nodeName    = lazyregexp.New(`^[a-zA-Z0-9][a-zA-Z0-9-]*$`)
-	tagName     = lazyregexp.New(`^\w[\w.+-]{0,99}$`)
-	otherName   = lazyregexp.New(`^[\w./][\w./:+ -]{0,99}$`)
-	serialName  = lazyregexp.New(`^[^\pC@"'$\\]{1,100}$`)
-	clusterName = lazyregexp.New(`^[\w.-]+$`)
+	guestName    = lazyregexp.New(`^[1-9][0-9]{2,8}$`)
+	nodeName     = lazyregexp.New(`^[a-zA-Z0-9][a-zA-Z0-9-]*$`)
+	tagName      = lazyregexp.New(`^\w[\w.+-]{0,99}$`)
+	otherName    = lazyregexp.New(`^[\w./][\w./:+ -]{0,99}$`)
+	serialName   = lazyregexp.New(`^[^\pC@"'$\\]{1,100}$`)
+	mountPoint   = lazyregexp.New(`^(/|[A-Z]:\\)[\pL\p{Nd}/\\:._+=, …-]{0,200}$`)
+	mountInGuest = lazyregexp.New(`^(.+)` + inGuest + `(\d+)$`)
+	clusterName  = lazyregexp.New(`^[\w.-]+$`)
 )
 
 // ParseSelector reads one item of a list. The second result is false if the list cannot have that item.
@@ -43,6 +49,12 @@ func ParseSelector(kind Kind, item string) (Selector, bool) {
 	}
 
 	switch kind {
+	case MountPoints:
+		if parts := mountInGuest.FindStringSubmatch(name); parts != nil {
+			s.Name = strings.TrimSpace(parts[1])
+			s.Guest = parts[2]
+		}
+		return s, mountPoint.MatchString(s.Name) && (s.Guest == "" || guestName.MatchString(s.Guest))
 	case Guests:
 		return s, guestName.MatchString(s.Name)
 	case Nodes:
@@ -58,7 +70,9 @@ func ParseSelector(kind Kind, item string) (Selector, bool) {
 // Matches reports whether the selector names an object, whatever its cluster is. Proxmox VE ignores the case of tags by default.
 func (s Selector) Matches(o Object) bool {
 	if s.Kind != Tags {
-		return s.Name == o.NameAs(s.Kind) && (s.Node == "" || s.Node == o.Node)
+		isOnNode := s.Node == "" || s.Node == o.Node
+		isInGuest := s.Guest == "" || s.Guest == o.NameAs(Guests)
+		return s.Name == o.NameAs(s.Kind) && isOnNode && isInGuest
 	}
 	for tag := range strings.SplitSeq(o.Tags, ";") {
 		if strings.EqualFold(tag, s.Name) {
@@ -78,10 +92,13 @@ func (s Selector) String() string { return s.Kind.Noun() + " " + s.item() }
 
 // item returns the selector as the file has it, without its cluster.
 func (s Selector) item() string {
-	if s.Node == "" {
-		return s.Name
+	switch {
+	case s.Node != "":
+		return s.Name + onNode + s.Node
+	case s.Guest != "":
+		return s.Name + inGuest + s.Guest
 	}
-	return s.Name + onNode + s.Node
+	return s.Name
 }
 
 // Key returns the selector as KeysOf lists it.

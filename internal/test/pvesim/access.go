@@ -258,7 +258,8 @@ func (f *cfs) grant(path, who, role string, propagate, gone bool) {
 
 // privileges are those of the role Administrator.
 const privileges = "Datastore.Allocate,Datastore.AllocateSpace,Datastore.Audit,Mapping.Audit,Permissions.Modify,Pool.Audit,Realm.AllocateUser,SDN.Audit," +
-	"Sys.Audit,Sys.Console,Sys.Modify,Sys.PowerMgmt,User.Modify,VM.Allocate,VM.Audit,VM.Config.Disk,VM.Config.Options,VM.Migrate,VM.PowerMgmt"
+	"Sys.Audit,Sys.Console,Sys.Modify,Sys.PowerMgmt,User.Modify,VM.Allocate,VM.Audit,VM.Config.Disk,VM.Config.Options," +
+	"VM.GuestAgent.Audit,VM.Migrate,VM.Monitor,VM.PowerMgmt"
 
 // newRoles are the roles that the program and its tests use.
 func newRoles() []*object {

@@ -44,6 +44,8 @@ type guestConf struct {
 	cpu       float64
 	disk      int64
 	used      int64 // memory; 0: half
+
+	fileSystems []FileSystem // nil: the default
 }
 
 // process is that of a running guest.
@@ -53,6 +55,7 @@ type process struct {
 	started time.Time
 	real    bool   // SetGuestProcess: it is not simulated
 	halted  string // the status of QEMU, unless it is running
+	inside  inside
 
 	taps map[string]tap // by key, such as net0
 }
@@ -220,13 +223,17 @@ func (c *Cluster) GuestNode(vmid int) (name string, running bool) {
 
 // usage returns the counters of a guest. They depend on its uptime, so they only grow while it runs.
 func (c *Cluster) usage(g *guestConf) obj {
-	up, wave := int64(0), 0.0
+	var up, writing, active int64 // in seconds
+	wave := 0.0
 	if p := c.running[g.vmid]; p != nil {
 		up, wave = int64(c.since(p.started)/time.Second), 1+0.1*math.Sin(float64(c.unix()%600)/95+float64(g.vmid))
+		withoutWrites, withoutTraffic := p.inside.pauses(c.now)
+		writing = int64((c.since(p.started) - withoutWrites) / time.Second)
+		active = int64((c.since(p.started) - withoutTraffic) / time.Second)
 	}
 	return obj{
 		"uptime": up, "cpu": g.cpu * wave, "mem": int64(float64(g.usedMem()) * wave), "disk": 0,
-		"netin": up * 1200, "netout": up * 800, "diskread": up * 4096, "diskwrite": up * 8192,
+		"netin": up * 1200, "netout": active * 800, "diskread": active * 4096, "diskwrite": writing * 8192,
 	}
 }
 
@@ -285,6 +292,7 @@ func (q *call) guestRow(g *guestConf) obj {
 	row := with(obj{"vmid": g.vmid, "name": g.name(), "status": "stopped", "cpus": g.cores(), "maxmem": g.maxMem(), "maxdisk": g.disk}, q.c.usage(g))
 	if q.c.runsOn(g, q.n) {
 		row["status"], row["pid"] = "running", q.c.running[g.vmid].pid
+		row = with(row, q.c.pressure())
 	}
 	for _, k := range []string{"lock", "tags"} {
 		if v := g.conf[k]; v != "" {
@@ -316,7 +324,7 @@ func guestCurrent(q *call) any {
 	if r := q.view().find(haResources, g.sid()); r != nil {
 		ha = obj{"managed": 1, "state": r.set["state"]}
 	}
-	return with(row, obj{"ha": ha, "qmpstatus": q.c.qemuStatus(g, q.n)})
+	return with(with(row, q.balloonInfo(g)), obj{"ha": ha, "qmpstatus": q.c.qemuStatus(g, q.n)})
 }
 
 func nextID(q *call) any {

@@ -14,7 +14,15 @@ func headroomCalls() map[string]handler {
 	}
 }
 
-// nodeHistory returns the memory of the last hour, whatever the timeframe. The last minute has no values yet.
+// pressure returns the keys with the pressure of a node or a running guest, in percent.
+func (c *Cluster) pressure() obj {
+	if c.opt.Version == V84 {
+		return nil
+	}
+	return obj{"pressurecpusome": 0.5, "pressureiosome": 1.5, "pressureiofull": 1, "pressurememorysome": 0, "pressurememoryfull": 0}
+}
+
+// nodeHistory returns the values of the last hour, whatever the timeframe. The last minute has no values yet.
 func nodeHistory(q *call) any {
 	n := first(q.c.nodes, func(n *node) bool { return n.name == q.str("node") })
 	refuseIf(n == nil, 500, "RRD error: No such file or directory")
@@ -24,6 +32,8 @@ func nodeHistory(q *call) any {
 	rows := list{}
 	for at := now - 59*60; at < now; at += 60 {
 		row := obj{"time": at, "memtotal": n.spec.MemoryBytes, "memused": used}
+		row = with(row, obj{"iowait": 0.02, "loadavg": 1.2, "swaptotal": 8 << 30, "swapused": 1 << 30, "netin": 90000, "netout": 70000})
+		row = with(row, q.c.pressure())
 		if q.c.opt.Version != V84 {
 			row["arcsize"] = n.zfsCache
 		}

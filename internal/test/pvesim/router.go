@@ -186,7 +186,7 @@ func playedCalls() map[string]handler {
 	all := map[string]handler{}
 	for _, part := range []map[string]handler{
 		accessCalls(), clusterCalls(), taskCalls(), haCalls(), nodeCalls(), guestCalls(), storageCalls(), cephCalls(), networkCalls(),
-		serviceCalls(), headroomCalls(),
+		serviceCalls(), headroomCalls(), agentCalls(),
 	} {
 		maps.Copy(all, part)
 	}

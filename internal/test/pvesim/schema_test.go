@@ -50,6 +50,7 @@ func TestEveryReplyObeysTheSchemasReturns(t *testing.T) {
 			}
 			c.AddNodeAffinity("prefer", map[string]int{"pve1": 2}, true, "vm:101")
 			c.AddBackupJob("nightly", "02:00", "local", true, 101)
+			c.SetConfig(101, "agent", "1")
 			c.AddUser("auditor@pve", "")
 			if _, err := c.AddToken("auditor@pve", "exporter", false); err != nil {
 				t.Fatal(err)

@@ -54,6 +54,7 @@ func (c *Cluster) FailService(i int, name string) {
 }
 
 // HangPrograms lets each call of these programs hang on node i: zpool, lvs, smartctl or systemctl. The calls of all others end.
+// The name qemu-ga stands for each request to an agent.
 func (c *Cluster) HangPrograms(i int, names ...string) {
 	c.update(func() {
 		n := c.node(i)
