@@ -4,7 +4,7 @@
 #
 # You need not edit this file. Thresholds, exceptions and spare nodes belong in the exporter's alerts.yaml, which no upgrade replaces:
 # https://github.com/quorate/quorate/blob/main/docs/guides/change-alerts.md
-# The exporter applies that file to quorate_alert_value, and exports each object's limit as quorate_alert_limit.
+# The exporter applies that file to quorate_alert_value, and to quorate_alert_fault, which has the values that are beyond their limits.
 #
 # You can change "for" and the texts. You can also add labels, and delete a whole alert. Keep:
 # - the names and the labels of the alerts, especially subject. The dashboards and core-inhibit-rules.yml find an alert by them.
@@ -12,8 +12,8 @@
 # - "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
 #
 # Load either this file or the full set of rules, not both. Upgrade the exporters before this file.
-# Without data, alerts with [35m:15s] or [20m:15s] keep their last state for that time, and the others for about 2 minutes. Then they
-# end, so "resolved" proves no repair while ClusterQuorumLost or an alert of quorate-core-missing-data says that data is missing.
+# Without data, an alert that fires goes on for the longest time in its [brackets], or about 2 minutes. ALERTS in a rule means that
+# such an old value starts no alert. "Resolved" proves no repair while ClusterQuorumLost or an alert of quorate-core-missing-data fires.
 #
 # How to read the rules: https://github.com/quorate/quorate/blob/main/docs/dev/alerts.md#the-core
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
@@ -41,7 +41,9 @@ groups:
 
       # The vote of a node or of the quorum device is missing, and one more failure can end the quorum.
       - alert: ClusterQuorumAtRisk
-        expr: last_over_time(max by (cluster) (quorate_alert_value{alert="ClusterQuorumAtRisk"})[35m:15s]) == 1
+        expr: |
+          max by (cluster) (last_over_time(quorate_alert_value{alert="ClusterQuorumAtRisk"}[90s])
+            or on (cluster) last_over_time(quorate_alert_value{alert="ClusterQuorumAtRisk"}[35m]) and on (cluster) ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"}) == 1
         for: 15m
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -67,14 +69,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
 
       # The nodes with quorum have lost a node, and it was not shut down. An exporter that has seen how the node left overrules the others.
-      # The value is the number of its guests, or 0 if that is unknown.
-      # A node whose exporter answers, but whose corosync does not, counts too. A gap restarts that wait, because each shutdown looks like that.
+      # A node whose exporter answers, but whose corosync does not, counts too. The value is the number of its guests, or 0 if that is unknown.
       - alert: NodeDown
         expr: |
-          last_over_time(max by (cluster, node) (quorate_node_down{departure!=""} or on (cluster, node) quorate_node_down
-            or 0 * last_over_time(quorate_node_down[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) - 1 >= 0
-          or 0 * group by (cluster, node) (quorate_node_corosync_down)
-        for: 1m
+          max by (cluster, node) (quorate_node_down{departure!=""} or on (cluster, node) quorate_node_down or quorate_node_corosync_down
+          or last_over_time(quorate_node_down[35m]) and on (cluster, node) ALERTS{alertname="NodeDown", alertstate="firing"}
+          unless on (cluster) pve_cluster_quorum == 1) - 1 >= 0
+        for: 30s
         keep_firing_for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
@@ -136,7 +137,7 @@ groups:
             First step: Find out if the node is off on purpose. If not, look at its console (IPMI), and start it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotBack.md
 
-      # A node has booted in the last hour, and its journal or its tasks show no shutdown. A quick boot ends before NodeDown fires.
+      # A node has booted in the last hour, and its journal or its tasks show no shutdown.
       # The label boot makes each boot an alert of its own. The value is an uptime, so that a step of a clock does not change it.
       - alert: NodeRebootedUnexpectedly
         expr: max by (cluster, node, reason, boot) (last_over_time(quorate_alert_value{alert="NodeRebootedUnexpectedly"}[1h])) < 3600
@@ -171,9 +172,9 @@ groups:
       # A monitor is not in the quorum of Ceph's monitors. The alert also ends if the monitor was removed.
       - alert: CephMonDown
         expr: |
-          last_over_time(min by (cluster, ceph_daemon) (min_over_time(quorate_alert_value{alert="CephMonDown"}[80s]))[35m:15s]) == 0
-          and on (cluster, ceph_daemon)
-            (ceph_mon_quorum_status or last_over_time(ceph_mon_quorum_status[35m]) unless on (cluster, job) ceph_mon_quorum_status)
+          min by (cluster, ceph_daemon) (min_over_time(quorate_alert_value{alert="CephMonDown"}[80s])
+            or on (cluster) last_over_time(quorate_alert_value{alert="CephMonDown"}[35m])
+              and on (cluster, ceph_daemon) ALERTS{alertname="CephMonDown", alertstate="firing"}) == 0
         for: 15m
         labels: {severity: warning, subject: ceph, node: '{{ $labels.ceph_daemon | reReplaceAll "^mon[.]" "" }}'}
         annotations:
@@ -184,14 +185,14 @@ groups:
             First step: If its node is up, run there: `systemctl reset-failed {{ $unit }}; systemctl start {{ $unit }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
-      # An OSD is down for a minute and then for the wait, also if Ceph has marked it out. While its node may reboot, the value is 2,
-      # and "< 2" keeps the previous state. So a reboot can take 15 minutes.
+      # An OSD has been down for 90 s, also if Ceph has marked it out. The exporter has this wait, and a longer one for planned work.
+      # In that time the value is 2, and "< 2" keeps the previous state. So a reboot can take 15 minutes.
       - alert: CephOSDDown
         expr: |
           last_over_time((max by (cluster, ceph_daemon, hostname) (label_replace(quorate_alert_value{alert="CephOSDDown"} > 0
             or on (cluster, ceph_daemon) 0 * last_over_time(quorate_osd_down[35m]) and on (cluster) quorate_osds_known,
             "hostname", "$1", "osd_host", "(.*)")) < 2)[35m:15s]) > 0
-        for: 270s
+        for: 0s
         labels: {severity: warning, subject: ceph, node: '{{ or $labels.hostname "unknown" }}'}
         annotations:
           summary: Ceph daemon {{ $labels.ceph_daemon }}{{ with $labels.hostname }} on {{ . }}{{ end }} is down
@@ -220,12 +221,12 @@ groups:
             First step: On that node, look for errors with `dmesg -T`, `ip -s link` and `journalctl -e -u 'ceph-osd@*'`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md
 
-      # For a minute, some placement groups (PGs) are not active, or are stale: no OSD reports on them.
+      # Some placement groups (PGs) are not active, or are stale: no OSD reports on them. The stop of an OSD does that for some seconds.
       # The exporter leaves out those that peer one after another, as in a split or a merge.
       - alert: CephPGsInactive
-        expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephPGsInactive"})[140s:15s]) > 4
-        for: 0s
-        keep_firing_for: 1m
+        expr: group by (cluster) (quorate_alert_value{alert="CephPGsInactive"})
+        for: 30s
+        keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: Guests cannot read or write some of the data in Ceph
@@ -237,7 +238,9 @@ groups:
 
       # Some PGs lack a copy of their data. Ceph calls them degraded, or only undersized if they are empty.
       - alert: CephPGsDegraded
-        expr: last_over_time(sum by (cluster) (max by (cluster, pool_id) (quorate_alert_value{alert="CephPGsDegraded"}))[35m:15s]) > 0
+        expr: |
+          sum by (cluster) (max by (cluster, pool_id) (last_over_time(quorate_alert_value{alert="CephPGsDegraded"}[90s])
+            or on (cluster) last_over_time(quorate_alert_value{alert="CephPGsDegraded"}[35m]) and on (cluster) ALERTS{alertname="CephPGsDegraded", alertstate="firing"})) > 0
         for: 20m
         keep_firing_for: 1m
         labels: {severity: warning, subject: ceph}
@@ -261,9 +264,9 @@ groups:
             First step: On a node, compare the used space of the OSDs with `ceph osd df`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
 
-      # For a minute, a pool refuses writes, because it has reached its quota or an OSD is full. Ceph calls that only a warning.
+      # In two scrapes, a pool refuses writes, because it has reached its quota or an OSD is full. Ceph calls that only a warning.
       - alert: CephPoolFull
-        expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephPoolFull"})[140s:15s]) > 4
+        expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephPoolFull"})[95s:15s]) > 1
         for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
@@ -288,7 +291,7 @@ groups:
 
       # Without a manager, nothing reports inactive PGs. Many clusters have only one, so the wait is longer than the reboot of its node.
       - alert: CephNoActiveMgr
-        expr: last_over_time(group by (cluster) (quorate_alert_value{alert="CephNoActiveMgr"})[2m:15s])
+        expr: last_over_time(group by (cluster) (quorate_alert_value{alert="CephNoActiveMgr"})[95s:15s])
         for: 15m
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -332,9 +335,9 @@ groups:
       # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
       # That time begins again when a node joins or leaves, so the end is delayed.
       - alert: HAManagerDead
-        expr: max by (cluster) (last_over_time(quorate_alert_value{alert="HAManagerDead"}[90s]) >= 150)
+        expr: max by (cluster) (quorate_alert_value{alert="HAManagerDead"} >= 150)
         for: 30s
-        keep_firing_for: 4m
+        keep_firing_for: 5m
         labels: {severity: critical, subject: ha}
         annotations:
           summary: The HA manager does not work
@@ -351,7 +354,7 @@ groups:
             or 0 * last_over_time(quorate_alert_value{alert="HAFailoverFailed"}[35m])
               and on (cluster) quorate_ha_condition_seconds{condition="manager"}
               unless on (cluster, id) quorate_ha_condition_seconds{id!=""} > 0)[35m:15s]) > 0
-        for: 30s
+        for: 0s
         labels: {severity: critical, subject: ha}
         annotations:
           summary: Failover of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} from {{ $labels.node }} failed
@@ -372,18 +375,18 @@ groups:
             and run `ha-manager set {{ $sid }} --state started`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
-      # A guest has been off for 30 s and then for the wait, but no task has stopped it. It counts if it is under HA, has "Start at boot", was
-      # killed for lack of memory, or ran when its node failed and that node is back. Guests with the tag no-alert do not count.
-      # The node of a guest excuses it while it may wait for its turn in "Start all", or if it runs and only its status is old.
-      # A guest in a failover is excused too, because HAFailoverFailed reports it.
+      # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory, or ran when
+      # its node failed and that node is back. The exporter reports a failed start at once, a crash after 30 s, and other cases after 150 s.
+      # It excuses a guest with the tag no-alert, one that waits for "Start all", and one in a failover, which HAFailoverFailed reports.
+      # The range of 90 s drops the value from before a pause of this machine.
       - alert: GuestDown
         expr: |
-          last_over_time(max by (cluster, id, name, tags, resource_pool) (
-            (quorate_alert_value{alert="GuestDown"} or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestDown"}[90s]))
-              unless on (cluster, id) quorate_guest_excused
-            or 0 * last_over_time(quorate_alert_value{alert="GuestDown"}[35m]) and on (cluster) pve_cluster_quorum == 1)[35m:15s]) > 0
-        for: 150s
-        keep_firing_for: 1m
+          max by (cluster, id, name, tags, resource_pool) (quorate_alert_value{alert="GuestDown"} and last_over_time(quorate_alert_value{alert="GuestDown"}[90s])
+            or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestDown"}[35m]) and on (cluster, id) ALERTS{alertname="GuestDown", alertstate="firing"}
+              unless on (cluster, instance) pve_cluster_quorum == 1) > 0
+          unless on (cluster, id) quorate_guest_excused
+        for: 30s
+        keep_firing_for: 2m
         labels: {severity: critical, subject: guests}
         annotations:
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name }} ({{ . }}){{ end }} does not run
@@ -528,10 +531,10 @@ groups:
       # A token shows only the downtime in the task log, which is the first part of the pause.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid, id, name, tags, resource_pool) (
-            last_over_time(quorate_alert_value{alert="MigrationLongPause"}[90s]) > last_over_time(quorate_alert_limit{alert="MigrationLongPause"}[90s]))
+          max by (cluster, vmid, id, name, tags, resource_pool) (quorate_alert_fault{alert="MigrationLongPause"}) > 0
           unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s
+        keep_firing_for: 90s
         labels: {severity: warning, subject: migration}
         annotations:
           summary: The migration of VM {{ $labels.vmid }} paused it for at least {{ $value | humanizeDuration }}
@@ -554,10 +557,7 @@ groups:
       # A storage for guests or backups has little free space. Thick LVM is left out: its disks have all their space.
       # A shared storage has no node, so it fires only one alert. The root file system of a node is the storage "/".
       - alert: StorageNearFull
-        expr: |
-          max by (cluster, node, storage) (label_replace(
-            max_over_time(quorate_alert_value{alert="StorageNearFull"}[80s]) > last_over_time(quorate_alert_limit{alert="StorageNearFull"}[80s]),
-            "node", "$1", "storage_node", "(.*)"))
+        expr: max by (cluster, node, storage) (label_replace(last_over_time(quorate_alert_fault{alert="StorageNearFull"}[80s]), "node", "$1", "storage_node", "(.*)")) > 0
         for: 15m
         keep_firing_for: 1m
         labels: {severity: warning, subject: backups}
@@ -578,11 +578,9 @@ groups:
 
       # A storage for the disks of guests, or a root file system, has almost no free space.
       - alert: StorageFull
-        expr: |
-          last_over_time(max by (cluster, node, storage) (label_replace(
-            quorate_alert_value{alert="StorageFull"} > quorate_alert_limit{alert="StorageFull"}, "node", "$1", "storage_node", "(.*)"))[80s:15s])
-        for: 5m
-        keep_firing_for: 1m
+        expr: max by (cluster, node, storage) (label_replace(quorate_alert_fault{alert="StorageFull"}, "node", "$1", "storage_node", "(.*)")) > 0
+        for: 15s
+        keep_firing_for: 3m
         labels: {severity: critical, subject: backups}
         annotations:
           summary: >-
@@ -616,10 +614,9 @@ groups:
 
       # A ZFS pool is suspended, faulted or unavailable. With only a token, this and the next one are read every few minutes.
       - alert: ZFSPoolUnavailable
-        expr: |
-          max by (cluster, node, pool) (
-            max_over_time(quorate_alert_value{alert="ZFSPoolUnavailable"}[90s]) or last_over_time(quorate_alert_value{alert="ZFSPoolUnavailable"}[35m])) > 1
-        for: 2m
+        expr: max by (cluster, node, pool) (last_over_time(quorate_alert_value{alert="ZFSPoolUnavailable"}[35m])) > 1
+        for: 0s
+        keep_firing_for: 90s
         labels: {severity: critical, subject: hardware}
         annotations:
           summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
@@ -630,10 +627,8 @@ groups:
 
       # The metadata of an LVM thin pool has almost no free space. Only the package sees that a pool has failed.
       - alert: ThinPoolMetadataFull
-        expr: |
-          max by (cluster, node, pool) (
-            last_over_time(quorate_alert_value{alert="ThinPoolMetadataFull"}[35m]) > last_over_time(quorate_alert_limit{alert="ThinPoolMetadataFull"}[35m]))
-        for: 2m
+        expr: max by (cluster, node, pool) (last_over_time(quorate_alert_fault{alert="ThinPoolMetadataFull"}[35m])) > 0
+        for: 0s
         labels: {severity: critical, subject: hardware}
         annotations:
           summary: Thin pool {{ $labels.pool }} on {{ $labels.node }} has failed, or its metadata is full
@@ -691,7 +686,10 @@ groups:
 
       # A backup job was due twice since it last saved a running guest, and the first of these runs is at least a day ago.
       - alert: GuestBackupOld
-        expr: last_over_time(max by (cluster, storage, id, name, tags, resource_pool) (quorate_alert_value{alert="GuestBackupOld"})[20m:15s]) == 1
+        expr: |
+          max by (cluster, storage, id, name, tags, resource_pool) (last_over_time(quorate_alert_value{alert="GuestBackupOld"}[90s])
+            or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestBackupOld"}[20m])
+            and on (cluster, id) ALERTS{alertname="GuestBackupOld", alertstate="firing"}) == 1
         for: 30m
         labels: {severity: warning, subject: backups}
         annotations:
@@ -708,7 +706,10 @@ groups:
       # An enabled replication job has failed twice in a row, or is more than an hour behind its schedule.
       # Proxmox VE tries again after 5, 10 and 15 minutes.
       - alert: ReplicationFailed
-        expr: last_over_time(max by (cluster, id, name, tags, resource_pool) (quorate_alert_value{alert="ReplicationFailed"})[20m:15s]) == 1
+        expr: |
+          max by (cluster, id, name, tags, resource_pool) (last_over_time(quorate_alert_value{alert="ReplicationFailed"}[90s])
+            or on (cluster, id) last_over_time(quorate_alert_value{alert="ReplicationFailed"}[20m])
+            and on (cluster, id) ALERTS{alertname="ReplicationFailed", alertstate="firing"}) == 1
         for: 30m
         labels: {severity: warning, subject: backups}
         annotations:
@@ -727,15 +728,13 @@ groups:
   - name: quorate-core-early-warnings
     interval: 15s
     rules:
-      # The cache of ZFS does not count. While the alert fires, the highest value of half an hour counts, so that a value near the threshold
-      # does not send one message after another. Unlike with keep_firing_for, a higher limit still ends it at once.
+      # The cache of ZFS does not count. The alert goes on for half an hour, so that a value near the threshold does not send one message
+      # after another. Unlike with keep_firing_for, a higher limit still ends it at once.
       - alert: NodeMemoryLow
         expr: |
-          max by (cluster, node) ((
-            max_over_time(quorate_alert_value{alert="NodeMemoryLow"}[31m])
-              and on (cluster, node) ALERTS{alertname="NodeMemoryLow", alertstate="firing", subject!=""}
-            or max_over_time(quorate_alert_value{alert="NodeMemoryLow"}[90s])
-          ) > last_over_time(quorate_alert_limit{alert="NodeMemoryLow"}[31m]))
+          max by (cluster, node) (
+            last_over_time(quorate_alert_fault{alert="NodeMemoryLow"}[90s])
+            or last_over_time(quorate_alert_fault{alert="NodeMemoryLow"}[31m]) and on (cluster, node) ALERTS{alertname="NodeMemoryLow", alertstate="firing"}) > 0
         for: 15m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -748,11 +747,9 @@ groups:
       # The file cache does not count. The exporter leaves out containers below 0.5, also for the next alert.
       - alert: ContainerMemoryLow
         expr: |
-          max by (cluster, node, id, name, tags, resource_pool) ((
-            max_over_time(quorate_alert_value{alert="ContainerMemoryLow"}[31m])
-              and on (cluster, node, id) ALERTS{alertname="ContainerMemoryLow", alertstate="firing", subject!=""}
-            or max_over_time(quorate_alert_value{alert="ContainerMemoryLow"}[90s])
-          ) > last_over_time(quorate_alert_limit{alert="ContainerMemoryLow"}[31m]))
+          max by (cluster, node, id, name, tags, resource_pool) (
+            last_over_time(quorate_alert_fault{alert="ContainerMemoryLow"}[90s])
+            or last_over_time(quorate_alert_fault{alert="ContainerMemoryLow"}[31m]) and on (cluster, id) ALERTS{alertname="ContainerMemoryLow", alertstate="firing"}) > 0
         for: 15m
         labels: {severity: warning, subject: guests}
         annotations:
@@ -766,11 +763,9 @@ groups:
       # Proxmox VE reports only the root disk of a container, and no file system of a VM.
       - alert: ContainerDiskNearFull
         expr: |
-          max by (cluster, node, id, name, tags, resource_pool) ((
-            max_over_time(quorate_alert_value{alert="ContainerDiskNearFull"}[31m])
-              and on (cluster, node, id) ALERTS{alertname="ContainerDiskNearFull", alertstate="firing", subject!=""}
-            or max_over_time(quorate_alert_value{alert="ContainerDiskNearFull"}[90s])
-          ) > last_over_time(quorate_alert_limit{alert="ContainerDiskNearFull"}[31m]))
+          max by (cluster, node, id, name, tags, resource_pool) (
+            last_over_time(quorate_alert_fault{alert="ContainerDiskNearFull"}[90s])
+            or last_over_time(quorate_alert_fault{alert="ContainerDiskNearFull"}[31m]) and on (cluster, id) ALERTS{alertname="ContainerDiskNearFull", alertstate="firing"}) > 0
         for: 15m
         labels: {severity: warning, subject: guests}
         annotations:
@@ -784,11 +779,9 @@ groups:
       # A pool without a storage in Proxmox VE, such as one for Kubernetes. StorageNearFull names the others.
       - alert: CephPoolNearFull
         expr: |
-          max by (cluster, pool) ((
-            max_over_time(quorate_alert_value{alert="CephPoolNearFull"}[31m])
-              and on (cluster, pool) ALERTS{alertname="CephPoolNearFull", alertstate="firing", subject!=""}
-            or max_over_time(quorate_alert_value{alert="CephPoolNearFull"}[90s])
-          ) > last_over_time(quorate_alert_limit{alert="CephPoolNearFull"}[31m]))
+          max by (cluster, pool) (
+            last_over_time(quorate_alert_fault{alert="CephPoolNearFull"}[90s])
+            or on (cluster, pool) last_over_time(quorate_alert_fault{alert="CephPoolNearFull"}[31m]) and on (cluster, pool) ALERTS{alertname="CephPoolNearFull", alertstate="firing"}) > 0
         for: 15m
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -802,10 +795,9 @@ groups:
       # but not after an exception, which has the value -1.
       - alert: HALRMDead
         expr: |
-          max by (cluster, node) (
-            last_over_time(quorate_alert_value{alert="HALRMDead"}[90s]) >= 120
-            or max_over_time(quorate_alert_value{alert="HALRMDead"}[330s]) >= 120 and last_over_time(quorate_alert_value{alert="HALRMDead"}[330s]) >= 0
-              and on (cluster, node) ALERTS{alertname="HALRMDead", alertstate="firing", subject!=""})
+          max by (cluster, node) (quorate_alert_value{alert="HALRMDead"} >= 120
+            or max_over_time(quorate_alert_value{alert="HALRMDead"}[330s]) >= 120 and on (cluster, node) ALERTS{alertname="HALRMDead", alertstate="firing"}
+              unless quorate_alert_value{alert="HALRMDead"} < 0)
         for: 1m
         labels: {severity: warning, subject: ha}
         annotations:
@@ -820,10 +812,9 @@ groups:
       # The end is delayed, because such a guest is off while its node reboots. An exception ends it at once.
       - alert: GuestNotBackedUp
         expr: |
-          last_over_time(max by (cluster) (quorate_guests_not_backed_up)[35m:15s]) > 0
-          or count by (cluster) (group by (cluster, id) (last_over_time(quorate_guest_not_backed_up_info[30m]))
-            unless on (cluster, id) last_over_time(quorate_guest_backup_excused[30m]))
-            and on (cluster) ALERTS{alertname="GuestNotBackedUp", alertstate="firing", subject!=""}
+          count by (cluster) (group by (cluster, id) (last_over_time(quorate_guest_not_backed_up_info[90s])
+            or last_over_time(quorate_guest_not_backed_up_info[30m]) and on (cluster) ALERTS{alertname="GuestNotBackedUp", alertstate="firing"})
+          unless on (cluster, id) quorate_guest_backup_excused)
         for: 1h
         labels: {severity: warning, subject: backups}
         annotations:
@@ -842,11 +833,9 @@ groups:
       # The certificate of a node's web interface expires within two weeks. One that Proxmox VE is about to renew does not count.
       - alert: NodeCertificateExpires
         expr: |
-          min by (cluster, node) ((
-            last_over_time(quorate_alert_value{alert="NodeCertificateExpires"}[31m])
-              and on (cluster, node) ALERTS{alertname="NodeCertificateExpires", alertstate="firing", subject!=""}
-            or last_over_time(quorate_alert_value{alert="NodeCertificateExpires"}[90s])
-          ) - time() < last_over_time(quorate_alert_limit{alert="NodeCertificateExpires"}[31m]))
+          min by (cluster, node) ((last_over_time(quorate_alert_fault{alert="NodeCertificateExpires"}[90s])
+            or last_over_time(quorate_alert_fault{alert="NodeCertificateExpires"}[31m])
+              and on (cluster, node) ALERTS{alertname="NodeCertificateExpires", alertstate="firing"}) > 0) - time()
         for: 15m
         labels: {severity: warning, subject: exporter}
         annotations:
@@ -867,7 +856,8 @@ groups:
       - alert: ZFSPoolDegraded
         expr: |
           max by (cluster, node, pool) (
-            max_over_time(quorate_alert_value{alert="ZFSPoolDegraded"}[90s]) or last_over_time(quorate_alert_value{alert="ZFSPoolDegraded"}[35m])) > 0
+            max_over_time(quorate_alert_value{alert="ZFSPoolDegraded"}[90s])
+            or last_over_time(quorate_alert_value{alert="ZFSPoolDegraded"}[35m]) and on (cluster, node, pool) ALERTS{alertname="ZFSPoolDegraded", alertstate="firing"}) > 0
         for: 5m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -881,11 +871,9 @@ groups:
       # The usage of a storage does not show the metadata. The snapshot of a backup needs some for a while.
       - alert: ThinPoolMetadataNearFull
         expr: |
-          max by (cluster, node, pool) ((
-            max_over_time(quorate_alert_value{alert="ThinPoolMetadataNearFull"}[30m])
-              and on (cluster, node, pool) ALERTS{alertname="ThinPoolMetadataNearFull", alertstate="firing", subject!=""}
-            or last_over_time(quorate_alert_value{alert="ThinPoolMetadataNearFull"}[35m])
-          ) > last_over_time(quorate_alert_limit{alert="ThinPoolMetadataNearFull"}[35m]))
+          max by (cluster, node, pool) (
+            last_over_time(quorate_alert_fault{alert="ThinPoolMetadataNearFull"}[90s])
+            or last_over_time(quorate_alert_fault{alert="ThinPoolMetadataNearFull"}[35m]) and on (cluster, node, pool) ALERTS{alertname="ThinPoolMetadataNearFull", alertstate="firing"}) > 0
         for: 30m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -899,7 +887,10 @@ groups:
 
       # SMART's verdict. The serial number identifies the disk, because a name such as sda can change at each boot.
       - alert: DiskFailing
-        expr: max by (cluster, node, model, serial) (last_over_time(quorate_alert_value{alert="DiskFailing"}[35m])) == 1
+        expr: |
+          max by (cluster, node, model, serial) (
+            last_over_time(quorate_alert_value{alert="DiskFailing"}[90s])
+            or last_over_time(quorate_alert_value{alert="DiskFailing"}[35m]) and on (cluster, node, serial) ALERTS{alertname="DiskFailing", alertstate="firing"}) == 1
         for: 10m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -914,7 +905,8 @@ groups:
       - alert: DiskWearOut
         expr: |
           max by (cluster, node, model, serial) (
-            last_over_time(quorate_alert_value{alert="DiskWearOut"}[35m]) >= last_over_time(quorate_alert_limit{alert="DiskWearOut"}[35m]))
+            last_over_time(quorate_alert_fault{alert="DiskWearOut"}[90s])
+            or last_over_time(quorate_alert_fault{alert="DiskWearOut"}[35m]) and on (cluster, node, serial) ALERTS{alertname="DiskWearOut", alertstate="firing"}) > 0
         for: 15m
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -929,8 +921,8 @@ groups:
       - alert: NodeServiceDown
         expr: |
           max by (cluster, node, daemon) (
-            last_over_time(
-              quorate_alert_value{alert="NodeServiceDown", daemon=~"chrony|pve-ha-crm|pve-notify-worker|pvescheduler|watchdog-mux"}[35m])) == 1
+            last_over_time(quorate_alert_value{alert="NodeServiceDown"}[90s])
+            or last_over_time(quorate_alert_value{alert="NodeServiceDown"}[35m]) and on (cluster, node, daemon) ALERTS{alertname="NodeServiceDown", alertstate="firing"}) == 1
         for: 5m
         labels: {severity: warning, subject: quorum}
         annotations:
@@ -1000,14 +992,13 @@ groups:
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
 
-      # None of the exporters that answer could read Ceph's monitors for 30 s, and then for the wait. An election takes up to 30 s.
-      # Shorter outages count if they fill 2 of the last 3 minutes.
+      # None of the exporters that answer could read Ceph's monitors for 90 s of the last 3 minutes. An election takes up to 30 s.
       - alert: CephMonitorsUnreachable
         expr: |
-          last_over_time(max by (cluster) (
-            max_over_time(quorate_alert_value{alert="CephMonitorsUnreachable"}[40s]) and quorate_alert_value{alert="CephMonitorsUnreachable"})[35m:15s]) == 0
-          or count_over_time((max by (cluster) (quorate_alert_value{alert="CephMonitorsUnreachable"}) == 0)[3m:15s]) > 7
-        for: 1m
+          count_over_time((max by (cluster) (quorate_alert_value{alert="CephMonitorsUnreachable"}) == 0)[3m:15s]) > 6
+          or last_over_time(max by (cluster) (quorate_alert_value{alert="CephMonitorsUnreachable"})[35m:15s]) == 0
+          and on (cluster) ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"}
+        for: 0s
         keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -1104,11 +1095,11 @@ groups:
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
-      # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
+      # A node is online, but its pvestatd has sent nothing for 5 minutes, and then for 2 more. The web interface shows grey question marks.
       # A node that shuts down does not count.
       - alert: NodeStatusUnknown
-        expr: max by (cluster, node) (last_over_time(quorate_alert_value{alert="NodeStatusUnknown"}[90s])) == 1
-        for: 2m
+        expr: count_over_time(group by (cluster, node) (quorate_alert_value{alert="NodeStatusUnknown"} == 1)[200s:15s]) > 8
+        for: 0s
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing
@@ -1129,9 +1120,7 @@ groups:
 
       # The API token of the exporter expires within a week.
       - alert: QuorateTokenExpires
-        expr: |
-          min by (cluster) (last_over_time(quorate_alert_value{alert="QuorateTokenExpires"}[3m]) - time()
-            < last_over_time(quorate_alert_limit{alert="QuorateTokenExpires"}[3m]))
+        expr: min by (cluster) (last_over_time(quorate_alert_fault{alert="QuorateTokenExpires"}[3m]) > 0) - time()
         for: 0s
         labels: {severity: warning, subject: exporter}
         annotations:

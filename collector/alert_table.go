@@ -21,6 +21,7 @@ type alertInput struct {
 	healthy float64 // the value without a fault, which an excused object gets. An alert with a limit has none.
 	// keepsHealth is for a rule that bridges long gaps, or reads the last value. Other rules get only the series with a fault.
 	keepsHealth bool
+	delaysEnd   bool // the rule keeps the last value beyond the limit, so health has no series in quorate_alert_fault
 	marksExcuse bool // an excused fault gets excusedValue, by which its rule can tell it from a repair or a gap
 	ofGuest     bool // the alert is about one guest, so its series get the labels of that guest
 }
@@ -38,6 +39,7 @@ func alertInputs() []alertInput {
 	isFaulted := func(s Series, _ float64) bool { return pve.GuestStatus(s.Label("status")).Activity() == pve.Faulted }
 	isSilent := func(_ Series, seconds float64) bool { return seconds > verdict.MaxQEMUSilence.Seconds() }
 	fullOSDs := is("name", cephhealth.OSDNearFull, cephhealth.OSDBackfillFull, cephhealth.OSDFull)
+	showsNowhereElse := is("daemon", "chrony", "pve-ha-crm", "pve-notify-worker", "pvescheduler", "watchdog-mux")
 	never := math.Inf(1)
 
 	return []alertInput{
@@ -56,7 +58,7 @@ func alertInputs() []alertInput {
 		{alert: "CephPGsDegraded", metric: metricname.CephPGDegraded, labels: "pool_id", keepsHealth: true},
 		{alert: "CephPGsDegraded", metric: metricname.CephPGUndersized, labels: "pool_id", keepsHealth: true},
 		{alert: "CephOSDNearFull", metric: metricname.CephHealthDetail, where: fullOSDs},
-		{alert: "CephPoolNearFull", metric: cephPoolUsed.Name, labels: "pool"},
+		{alert: "CephPoolNearFull", metric: cephPoolUsed.Name, labels: "pool", delaysEnd: true},
 		{alert: "CephPoolFull", metric: cephCheckRaised.Name, where: is("name", cephhealth.PoolFull)},
 		{alert: "CephObjectsUnfound", metric: cephCheckRaised.Name, where: is("name", cephhealth.ObjectUnfound)},
 		{alert: "CephNoActiveMgr", metric: cephCheckRaised.Name, where: is("name", "MGR_DOWN")},
@@ -68,8 +70,8 @@ func alertInputs() []alertInput {
 		{alert: "HAFailoverFailed", metric: failoverFailed.Name, labels: "node", ofGuest: true, keepsHealth: true},
 		{alert: "GuestDown", metric: guestDown.Name, labels: "node", ofGuest: true, keepsHealth: true},
 		{alert: "GuestStorageLost", metric: guestAffected.Name, labels: "id", where: is("effect", "storage")},
-		{alert: "ContainerMemoryLow", metric: containerMemoryUsed.Name, labels: "node", ofGuest: true},
-		{alert: "ContainerDiskNearFull", metric: containerDiskUsed.Name, labels: "node", ofGuest: true},
+		{alert: "ContainerMemoryLow", metric: containerMemoryUsed.Name, labels: "node", ofGuest: true, delaysEnd: true},
+		{alert: "ContainerDiskNearFull", metric: containerDiskUsed.Name, labels: "node", ofGuest: true, delaysEnd: true},
 		{alert: "ContainerDiskFull", metric: containerDiskFull.Name, labels: "node", ofGuest: true},
 
 		{alert: "VMStoppedByError", metric: vmHalted.Name, labels: "vmid status", where: isHalted, ofGuest: true},
@@ -89,15 +91,15 @@ func alertInputs() []alertInput {
 		{alert: "GuestBackupOld", metric: guestBackupOverdue.Name, labels: "storage", ofGuest: true, keepsHealth: true},
 		{alert: "ReplicationFailed", metric: replicationFailed.Name, ofGuest: true, keepsHealth: true},
 
-		{alert: "NodeMemoryLow", metric: nodeMemoryUsed.Name, labels: "node"},
+		{alert: "NodeMemoryLow", metric: nodeMemoryUsed.Name, labels: "node", delaysEnd: true},
 		{alert: "NodeCertificateExpires", metric: certificateExpiry.Name, labels: "node", keepsHealth: true},
-		{alert: "NodeServiceDown", metric: serviceFailed.Name, labels: "node daemon", keepsHealth: true},
+		{alert: "NodeServiceDown", metric: serviceFailed.Name, labels: "node daemon", where: showsNowhereElse, keepsHealth: true},
 		{alert: "NodeStatusUnknown", metric: nodeStatusUnknown.Name, labels: "node", keepsHealth: true},
 		{alert: "DiskFailing", metric: diskFailing.Name, labels: "node model serial", keepsHealth: true},
 		{alert: "DiskWearOut", metric: diskWear.Name, labels: "node model serial", keepsHealth: true},
 		{alert: "ZFSPoolDegraded", metric: zfsPoolFault.Name, labels: "node pool", keepsHealth: true},
 		{alert: "ZFSPoolUnavailable", metric: zfsPoolFault.Name, labels: "node pool", keepsHealth: true},
-		{alert: "ThinPoolMetadataNearFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true},
+		{alert: "ThinPoolMetadataNearFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true, delaysEnd: true},
 		{alert: "ThinPoolMetadataFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true},
 		{alert: "ThinPoolMetadataFull", metric: thinPoolFailed.Name, labels: "node pool", keepsHealth: true},
 

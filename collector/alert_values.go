@@ -25,6 +25,9 @@ var (
 	alertLimit = NewGauge("quorate_alert_limit",
 		"The limit for the series of quorate_alert_value with the same labels, as a ratio or in seconds. Infinite for an excused object.",
 		"alert", "id", "model", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
+	alertFault = NewGauge("quorate_alert_fault",
+		"Only for core.yaml. quorate_alert_value of a measured value while it is beyond its limit. Else 0 or absent.",
+		"alert", "id", "model", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
 	alertExcused = NewGauge("quorate_alert_excused",
 		"1 if the alerts file excuses QuorateDown or NodeNotMonitored for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
 		"alert", "node")
@@ -42,6 +45,7 @@ type AlertScrape struct {
 	now         time.Time
 	settings    normal.Settings
 	owners      *Owners
+	past        *PastFaults
 	self        string // the node of the exporter, or ""
 	nodes       []string
 	spares      map[string]float64
@@ -50,8 +54,8 @@ type AlertScrape struct {
 }
 
 // NewAlertScrape reads the guests and nodes in the whole metrics of a scrape, which a Reduction may then remove.
-func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners *Owners) AlertScrape {
-	a := AlertScrape{now: now, settings: settings, owners: owners, spares: f.By(spareNodeOff.Name, "node")}
+func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners *Owners, past *PastFaults) AlertScrape {
+	a := AlertScrape{now: now, settings: settings, owners: owners, past: past, spares: f.By(spareNodeOff.Name, "node")}
 	for s := range f.Each(ownNode.Name) {
 		a.self = s.Label("node")
 	}
@@ -68,9 +72,11 @@ func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners
 
 // An alertSeries is a series of quorate_alert_value.
 type alertSeries struct {
+	alert        string
 	labels       []*dto.LabelPair
 	value, limit float64
 	hasLimit     bool
+	delaysEnd    bool
 }
 
 // AddTo adds to m the series that the core reads, for the metrics in f.
@@ -89,10 +95,12 @@ func (a AlertScrape) AddTo(m *Metrics, f MetricSet) {
 		}
 	}
 
-	for _, one := range all {
+	a.past.forget(a.now)
+	for key, one := range all {
 		m.add(alertValue, one.value, one.labels)
 		if one.hasLimit {
 			m.add(alertLimit, one.limit, one.labels)
+			a.addFault(m, key, one)
 		}
 	}
 	a.addExcusesForPrometheus(m)
@@ -115,14 +123,11 @@ func (a AlertScrape) seriesOf(in alertInput, s Series, v float64) (one alertSeri
 	}
 
 	o := a.objectOf(in, s)
-	one = alertSeries{value: v, hasLimit: hasLimit}
+	one = alertSeries{alert: in.alert, value: v, hasLimit: hasLimit, delaysEnd: in.delaysEnd}
 	var isFault bool
 	if hasLimit {
-		if limit.Unit == normal.DaysLeft { // the value is a time
-			v -= float64(a.now.Unix())
-		}
 		one.limit = a.settings.Limit(in.alert, o)
-		isFault = limit.IsPassed(v, one.limit)
+		isFault = a.isBeyondLimit(one, v)
 		isExported = isFault || one.limit != limit.Base() // so that a higher limit ends the alert at once
 	} else {
 		isExcused := a.excuses(in.alert, s, o, v)

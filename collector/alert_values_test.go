@@ -14,7 +14,7 @@ func faultsOf(t *testing.T, scrape *Metrics, settings map[string]normal.Alert, a
 	t.Helper()
 	var forCore Metrics
 	f := scrape.families
-	NewAlertScrape(time.Unix(1e9, 0), f, normal.Settings{Alerts: settings}, &Owners{}).AddTo(&forCore, f)
+	NewAlertScrape(time.Unix(1e9, 0), f, normal.Settings{Alerts: settings}, &Owners{}, &PastFaults{}).AddTo(&forCore, f)
 
 	found := map[string]bool{}
 	for s, v := range forCore.families.Each(alertValue.Name) {

@@ -33,7 +33,8 @@ type CoreMetrics struct {
 	ceph    cephMemory
 	outages *faults.OutageWatch
 
-	remoteUpAt time.Time // when quorate_remote_up was last 1
+	remoteUpAt        time.Time // when quorate_remote_up was last 1
+	corosyncDownSince time.Time // zero while corosync answers
 
 	downSince map[string]time.Time     // since when quorate_guest_down is 1, by the ID of the guest
 	excuses   map[string]faults.Reason // why quorate_guest_down is 0 for a guest that is off, by its ID
@@ -53,6 +54,7 @@ func (j *CoreMetrics) Observe(m *Metrics, now time.Time, f MetricSet, tracked *f
 	m.Add(coreVersion, CoreMetricsVersion)
 	j.addRemoteOutage(m, now, f)
 	m.addNodesDown(f)
+	j.addCorosyncDown(m, now, f)
 	m.addCephChecks(f)
 	m.addFailedFailovers(f)
 	m.addStorageUse(f)

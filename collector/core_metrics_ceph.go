@@ -8,14 +8,15 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 var (
 	osdDown = NewGauge("quorate_osd_down",
 		"Only for core.yaml; own rules read ceph_osd_up. "+
-			"1 for each OSD that is down, then 0 for 10 minutes. 2 while a reboot can explain that: in its first minute, and for 630 s "+
-			"after its node has left the cluster, but at most until 2 minutes after its return. "+
+			"1 for each OSD that is down, then 0 for 10 minutes. 2 while planned work can explain that: for 90 s, or 330 s with a flag such as "+
+			"noout, and for up to 15 minutes after its node has left the cluster. "+
 			"Label osd_host is empty if the host is unknown.", "ceph_daemon", "osd_host")
 	osdFlapping = NewGauge("quorate_osd_flapping",
 		"For an OSD that went down 3 times or more, and was never up for 15 minutes in between: that number. Then 0 for 10 minutes. "+
@@ -96,16 +97,20 @@ func (j *CoreMetrics) addOSDsDown(m *Metrics, now time.Time, f MetricSet) {
 	m.Add(osdsKnown, 1)
 
 	hosts := j.noteOSDHosts(f, up)
+	in := f.By(cephOSDIn.Name, "ceph_daemon")
+	checks := cluster.Ceph{Checks: f.cephChecks()}
+	hasFlags := checks.HasCheck(cephhealth.ClusterFlags) || checks.HasCheck(cephhealth.GroupFlags)
 	for osd, isUp := range up {
 		node, _, _ := strings.Cut(hosts[osd], ".")
+		isIn, isKnown := in[osd]
 		switch {
 		case isUp && j.osds.WasDown(osd): // a series that vanishes while Prometheus restarts would keep its value for 5 minutes
 			m.Add(osdDown, 0, osd, hosts[osd])
 		case isUp:
-		case j.osds.MayReboot(now, osd, node):
-			m.Add(osdDown, osdMayReboot, osd, hosts[osd])
-		default:
+		case j.osds.ObserveDown(now, osd, node, hasFlags || isKnown && isIn == 0):
 			m.Add(osdDown, osdIsDown, osd, hosts[osd])
+		default:
+			m.Add(osdDown, osdMayReboot, osd, hosts[osd])
 		}
 	}
 	j.addFlappingOSDs(m, now, up, hosts)

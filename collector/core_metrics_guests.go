@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 )
 
-// minGuestAlertTime is the time for which a guest must be in quorate_guest_down before its alert can fire, less two scrapes.
-const minGuestAlertTime = 2 * time.Minute
+// minGuestAlertTime is the time for which a guest must be in quorate_guest_down before its alert can fire, less the jitter of a scrape.
+const minGuestAlertTime = 25 * time.Second
 
 // excusedByFailover is the label reason of a guest that is off, and that the alert about its failover reports.
 const excusedByFailover = "failover"
@@ -21,14 +21,15 @@ const (
 	reasonHasProcess  faults.Reason = "its process runs, and Proxmox VE has an old status"
 	reasonNodeStarts  faults.Reason = "its node has booted less than 15 minutes ago, and still runs a task, such as Start all"
 	reasonInFailover  faults.Reason = "the alert about its failover reports it"
-	reasonUnconfirmed faults.Reason = "it has been seen off for less than 30 s"
+	reasonUnconfirmed faults.Reason = "it has not been seen off for long enough"
 )
 
 var (
 	guestDown = NewGauge("quorate_guest_down",
-		"1 for a guest that has been in quorate_guest_off_timestamp_seconds for 30 s, with the cause ha, onboot, oom_kill or interrupted, "+
-			"or with node_lost after a failed start on another node. 0 before and for 10 minutes after that, with the tag no-alert, and while it "+
-			"is in quorate_guest_excused. 2 in the first 90 s after its third outage, if it has not run for longer between them.", "node", "id", "name")
+		"1 for a guest that is in quorate_guest_off_timestamp_seconds with the cause ha, onboot, oom_kill or interrupted, "+
+			"or with node_lost after a failed start on another node: at once after its last failed start, 30 s after a crash, else after 150 s. "+
+			"0 before and for 10 minutes after that, with the tag no-alert, and while it "+
+			"is in quorate_guest_excused. 2 in the first 90 s after its fourth outage, if it has not run for longer between them.", "node", "id", "name")
 	guestExcused = NewGauge("quorate_guest_excused",
 		"1 for a guest that other exporters can wrongly report as down. Either its process runs, and Proxmox VE has an old status. Or it may "+
 			"wait for its start: its node has booted less than 15 minutes ago, and still runs a task, such as Start all. "+
@@ -42,16 +43,9 @@ const guestFailsRepeatedly = 2
 //
 // It returns the guests that still wait for their confirmation, although they have been off for longer, as after their time to start.
 func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, tracked []faults.OffGuest) (overdue outages) {
-	nodeBoots := f.By(bootTime.Name, "node")
-	ongoing := map[string]bool{}
-	boots := map[string]time.Time{}
-	for outage, since := range f.Each(guestOffAt.Name) {
-		ongoing[outage.Label("id")] = since > 0
-		if faults.Cause(outage.Label("cause")) != faults.Interrupted { // no boot starts such a guest
-			boots[outage.Label("id")] = time.Unix(int64(nodeBoots[outage.Label("node")]), 0) // 1970 if it is unknown
-		}
-	}
-	j.outages.Observe(now, ongoing, boots)
+	starting := f.nodesThatStartGuests(now)
+	readings := f.outageReadings(tracked, starting)
+	j.outages.Observe(now, readings)
 
 	tagged := map[string]faults.Reason{}
 	failsOnNewNode := map[string]bool{}
@@ -61,8 +55,10 @@ func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, trac
 		}
 		failsOnNewNode[g.ID.Label()] = g.FailsOnNewNode
 	}
-	starting := f.nodesThatStartGuests(now)
 	excused := f.excusedGuests(starting)
+	maps.DeleteFunc(excused, func(id string, why faults.Reason) bool {
+		return why == reasonNodeStarts && readings[id].Evidence == faults.StartFailed
+	})
 	for id := range excused {
 		m.Add(guestExcused, 1, id, "")
 	}
@@ -78,7 +74,10 @@ func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, trac
 			continue
 		}
 
-		excuse := cmp.Or(tagged[id], excused[id], starting[node])
+		excuse := cmp.Or(tagged[id], excused[id])
+		if readings[id].AwaitsTurn {
+			excuse = cmp.Or(excuse, reasonNodeStarts)
+		}
 		hasExcuse := excuse != ""
 		offFor := now.Sub(time.Unix(int64(since), 0))
 		_, knowsExcuses := tasks[node]
@@ -109,6 +108,29 @@ func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, trac
 	}
 	j.downSince = downSince
 	return overdue
+}
+
+// outageReadings returns the outages of a scrape, by the ID of their guest. starting has the nodes whose guests may wait for their turn.
+func (f MetricSet) outageReadings(tracked []faults.OffGuest, starting map[string]faults.Reason) map[string]faults.OutageReading {
+	evidence := map[string]faults.OutageEvidence{}
+	for _, g := range tracked {
+		evidence[g.ID.Label()] = g.Evidence
+	}
+
+	boots := f.By(bootTime.Name, "node")
+	all := map[string]faults.OutageReading{}
+	for outage, since := range f.Each(guestOffAt.Name) {
+		id, node := outage.Label("id"), outage.Label("node")
+		r := faults.OutageReading{Evidence: evidence[id], AwaitsTurn: starting[node] != "" && evidence[id] != faults.StartFailed}
+		if since > 0 {
+			r.Since = time.Unix(int64(since), 0)
+		}
+		if faults.Cause(outage.Label("cause")) != faults.Interrupted { // no boot starts such a guest
+			r.Boot = time.Unix(int64(boots[node]), 0) // 1970 if it is unknown
+		}
+		all[id] = r
+	}
+	return all
 }
 
 // addExcuses adds why each guest that was off in the last scrape does not count as down, by its ID.

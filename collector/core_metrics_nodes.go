@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -13,7 +14,7 @@ var (
 			"For a node that is not in the cluster: 0 if it was shut down or is in quorate_spare_node_off, else 1 plus the number of guests that are known to have run there. "+
 			"Label departure is failure or shutdown, or empty if this exporter did not see which.", "node", "departure")
 	nodeCorosyncDown = NewGauge("quorate_node_corosync_down",
-		"1 if this node has no quorum because its corosync does not answer. Else absent.", "node")
+		"1 if this node has had no quorum for 30 s because its corosync does not answer. Else absent.", "node")
 )
 
 // offlineNodes returns whether each node is outside of the cluster. It returns nil without quorum, and if the nodes were not read.
@@ -64,8 +65,24 @@ func (m *Metrics) addNodesDown(f MetricSet) {
 			m.Add(nodeDown, 1-spares[node], node, "")
 		}
 	}
+}
 
-	if _, answers := f.One(metricname.CorosyncQuorate); !answers && f.Is(clusterQuorum.Name, 0) {
+// corosyncRestartTime is how long corosync may not answer: in its restart, and at both ends of a reboot. It is 30 s less the jitter of a scrape.
+const corosyncRestartTime = 25 * time.Second
+
+// addCorosyncDown adds this node if its corosync does not answer.
+func (j *CoreMetrics) addCorosyncDown(m *Metrics, now time.Time, f MetricSet) {
+	quorum, isRead := f.One(clusterQuorum.Name)
+	if !isRead { // another job can scrape corosync
+		return
+	}
+	if _, answers := f.One(metricname.CorosyncQuorate); answers || quorum != 0 {
+		j.corosyncDownSince = time.Time{}
+		return
+	}
+
+	j.corosyncDownSince = cmp.Or(j.corosyncDownSince, now)
+	if now.Sub(j.corosyncDownSince).Abs() >= corosyncRestartTime {
 		for own := range f.Each(ownNode.Name) {
 			m.Add(nodeCorosyncDown, 1, own.Label("node"))
 		}

@@ -108,7 +108,7 @@ func TestAGuestThatHasMissedItsStartIsOffBeforeItsConfirmation(t *testing.T) {
 	j.Observe(&first, now, factsOf(&m), &tracked)
 	wantJudged(t, factsOf(&first), guestOutage, "id", map[string]float64{"qemu/100": 1})
 
-	j.Observe(&confirmed, now.Add(faults.GuestDownDelay), factsOf(&m), &tracked)
+	j.Observe(&confirmed, now.Add(faults.GuestDoubtDelay), factsOf(&m), &tracked)
 	wantJudged(t, factsOf(&confirmed), guestOutage, "id", map[string]float64{})
 	wantJudged(t, factsOf(&confirmed), guestDown, "id", map[string]float64{"qemu/100": 1, "qemu/101": 1, "qemu/102": 0, "qemu/200": 0, "qemu/300": 1})
 }

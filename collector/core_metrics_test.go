@@ -87,7 +87,7 @@ func TestJudgementsSurviveTheJobsAndReductionsOfABundle(t *testing.T) {
 		c := &judgedCluster{sixNodes: sixNodes{self: self, lost: []int{5}, monitors: []int{1, 2, 3}}}
 		scrape := c.start(t)
 		var ofNode, ofCeph MetricSet
-		for range 6 {
+		for range 12 {
 			ofNode = scrape(Filter{Exclude: []string{"ceph"}})
 			ofCeph = scrape(Filter{Collect: []string{"ceph"}})
 		}

@@ -58,6 +58,7 @@ type Exporter struct {
 	last        lastScrapes
 	states      seenStates
 	judge       *CoreMetrics
+	pastFaults  PastFaults
 	decisions   decisionLog
 
 	replicationFaults, backupFaults *recentFaults
@@ -446,7 +447,7 @@ var (
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
 	own := []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
-	return slices.Concat(own, coreFamilies(), []*Family{alertValue, alertLimit, alertExcused, alertsFileMistake, alertsFileRuleKey})
+	return slices.Concat(own, coreFamilies(), []*Family{alertValue, alertLimit, alertFault, alertExcused, alertsFileMistake, alertsFileRuleKey})
 }
 
 // addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because

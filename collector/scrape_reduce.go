@@ -111,7 +111,7 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 	facts := NewMetricSet(families)
 	facts.omitOldStatuses()
 	e := s.exporter
-	forCore := NewAlertScrape(e.opts.Now(), facts, e.settings(facts), e.sources.Owners)
+	forCore := NewAlertScrape(e.opts.Now(), facts, e.settings(facts), e.sources.Owners, &e.pastFaults)
 
 	if r.Copies > 0 {
 		var mark Metrics

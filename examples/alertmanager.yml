@@ -14,6 +14,7 @@ route:
   routes:
     - {matchers: [alertname = Heartbeat], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 50s}
     - {matchers: [severity = warning], repeat_interval: 1d}
+    - {matchers: [severity = critical], group_wait: 5s} # the core inhibits only warnings
 
 receivers:
   - name: admin

@@ -98,7 +98,7 @@ cases:
       - 12 corosync_link_connected{peer="pve3", link="0"} = 0
       - 12 corosync_link_connected{peer="pve3", link="1"} = 0
     fires:
-      NodeDown{node="pve3"}: 1m
+      NodeDown{node="pve3"}: 30s
 
   - name: a node is lost, and no exporter has seen how
     gone: [3]
@@ -111,7 +111,7 @@ cases:
       - 12 ceph_health_detail{name="OSD_HOST_DOWN", severity="HEALTH_WARN"} = 1
       - 12 ceph_health_detail{name="PG_DEGRADED", severity="HEALTH_WARN"} = 1
     fires:
-      NodeDown{node="pve3"}: 1m
+      NodeDown{node="pve3"}: 30s
       ClusterQuorumAtRisk: 15m
       CephMonDown{ceph_daemon="mon.pve3", node="pve3"}: 15m
       CephOSDDown{ceph_daemon="osd.2", node="unknown"}: 5m45s
@@ -165,7 +165,7 @@ cases:
       - 123 ceph_health_detail{name="OSD_NEARFULL", severity="HEALTH_WARN"} = 1
       - 123 ceph_health_detail{name="SLOW_OPS", severity="HEALTH_WARN"} = 1
     fires:
-      CephPGsInactive: 1m
+      CephPGsInactive: 30s
       CephHealthError{name="OSD_FULL"}: 1m
       CephOSDNearFull: 5m
       CephHealthWarning{name="SLOW_OPS"}: 15m
@@ -176,7 +176,7 @@ cases:
       - 123 ceph_pg_stale{pool_id="1"} = 4
       - 123 ceph_health_detail{name="PG_AVAILABILITY", severity="HEALTH_WARN"} = 1
     fires:
-      CephPGsInactive: 1m
+      CephPGsInactive: 30s
 
   - name: the monitors do not answer
     series:
@@ -192,8 +192,8 @@ cases:
       - 12 quorate_ha_condition_seconds{condition="error", id="qemu/101"} = _x12 1+15x240
       - 12 quorate_ha_condition_seconds{condition="manager"} = 0+15x240
     fires:
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
-      HAFailoverFailed{id="qemu/101", node="pve3"}: 3m30s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m15s
+      HAFailoverFailed{id="qemu/101", node="pve3"}: 3m
       HAManagerDead: 3m
 
   - name: a failed failover is one alert, also if one exporter does not know the lost node
@@ -206,8 +206,8 @@ cases:
       - 12 quorate_guest_off_timestamp_seconds{id="qemu/101", name="web", node="pve1", cause="ha"} = _x9 1x240
     brief: true
     fires:
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 3m30s
-      HAFailoverFailed{id="qemu/101", node="pve3"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 3m
+      HAFailoverFailed{id="qemu/101", node="pve3"}: 5m15s
 
   - name: a failover that never counts as failed does not hide its guest
     brief: true
@@ -218,7 +218,7 @@ cases:
       - 12 quorate_guest_off_timestamp_seconds{id="qemu/101", name="web", node="pve1", cause="ha"} = 1
     fires:
       GuestDown{id="qemu/100", name="db"}: 3m
-      GuestDown{id="qemu/101", name="web"}: 13m45s
+      GuestDown{id="qemu/101", name="web"}: 11m45s
 
   - name: a guest that is down stays so when its node is lost
     series:
@@ -226,7 +226,7 @@ cases:
       - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = _x20 15+15x240
     fires:
       GuestDown{id="qemu/100", name="db"}: 3m
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 10m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 10m15s
     lasts: 25m
 
   - name: guests are off
@@ -244,7 +244,7 @@ cases:
       GuestDown{id="qemu/100", name="db"}: 3m
       GuestDown{id="lxc/101", name="dns"}: 3m
       GuestDown{id="qemu/102", name="ci"}: 3m
-      GuestDown{id="qemu/103", name="web"}: 17m30s
+      GuestDown{id="qemu/103", name="web"}: 17m45s
 
   - name: a guest has started on a node without pvestatd
     series:
@@ -328,7 +328,7 @@ cases:
       VMPausedAfterMigration{id="qemu/101", vmid="101"}: 0s
       VMStoppedByError{id="qemu/100", vmid="100", status="io-error"}: 30s
       NodeClusterServiceDown{node="pve1"}: 30s
-      CephPGsInactive: 1m
+      CephPGsInactive: 30s
       GuestDown{id="qemu/103", name="web"}: 3m
       GuestStorageLost: 3m
       CephPGsDegraded: 20m
@@ -347,7 +347,7 @@ cases:
     series:
       - 123 quorate_source_up{source="ceph"} = 0x7 stale _x2 0x7 1x90
     fires:
-      CephMonitorsUnreachable: 1m
+      CephMonitorsUnreachable: 1m30s
     lasts: 2m30s
 
   - name: one node is reset twice, and another one was reset an hour ago
@@ -416,7 +416,7 @@ cases:
     fires:
       StorageNearFull{storage="nas"}: 15m
       StorageNearFull{node="pve3", storage="thin"}: 16m
-      StorageFull{node="pve3", storage="thin"}: 21m
+      StorageFull{node="pve3", storage="thin"}: 16m15s
 
   - name: a full root file system is critical, and stands for the directory on it
     series:
@@ -429,7 +429,7 @@ cases:
       - 12 pve_disk_size_bytes{id="node/pve3"} = 100
       - 3 quorate_root_used_ratio{node="pve3"} = 0.93
     fires:
-      StorageFull{node="pve2", storage="/"}: 5m
+      StorageFull{node="pve2", storage="/"}: 15s
       StorageNearFull{node="pve2", storage="/"}: 15m
       StorageNearFull{node="pve3", storage="/"}: 15m
 
@@ -604,7 +604,7 @@ cases:
       - 1 ceph_pg_undersized = 0+0x3 32+0x240
     lasts: 3m45s
     fires:
-      NodeDown{node="pve3"}: 2m
+      NodeDown{node="pve3"}: 1m30s
       CephPGsDegraded: 21m
 
   - name: with only a token, the quorum is lost, and then the last node resets
@@ -737,6 +737,19 @@ cases:
       - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x28 1x240
       - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
 
+  - name: an OSD is stopped with noout, and another one after it was marked out
+    series:
+      - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x240
+      - 123 ceph_health_detail{name="OSDMAP_FLAGS", severity="HEALTH_WARN"} = 1x30 0x240
+      - 123 ceph_osd_up{ceph_daemon="osd.3"} = 1x39 0x240
+      - 123 ceph_osd_in{ceph_daemon="osd.3"} = 0
+      - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+      - 123 ceph_osd_metadata{ceph_daemon="osd.3", hostname="pve3"} = 1
+    brief: true
+    fires:
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 6m30s
+      CephOSDDown{ceph_daemon="osd.3", hostname="pve3", node="pve3"}: 15m30s
+
   - name: an OSD dies while another node reboots, and then its own node reboots
     series:
       - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x240
@@ -744,7 +757,7 @@ cases:
       - 13 quorate_node_failed{node="pve2"} = 0x27 stale
       - 12 quorate_node_failed{node="pve3"} = _x30 0x20 stale
     fires:
-      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 6m30s
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 2m30s
     lasts: 25m
 
   - name: with only a token, every tenth request for Ceph fails while an OSD is down
@@ -756,7 +769,7 @@ cases:
       - 1 ceph_pg_degraded = 0x3 9x4 stale 9x8 stale 9x8 stale 9x8 stale 9x8 stale 9x240
       - 1 ceph_pg_undersized = 0x3 9x4 stale 9x8 stale 9x8 stale 9x8 stale 9x8 stale 9x240
     fires:
-      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 6m30s
+      CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 2m30s
       CephPGsDegraded: 21m
     lasts: 25m
 
@@ -786,9 +799,9 @@ cases:
       - 12 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = _ 15+15x86 stale
       - 2 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve2", cause="onboot"} = _ 1x86 stale
     fires:
-      NodeDown{node="pve3"}: 1m15s
+      NodeDown{node="pve3"}: 45s
       GuestDown{id="qemu/101", name="db"}: 3m15s
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 6m
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m30s
       ClusterQuorumAtRisk: 15m15s
       CephMonDown{ceph_daemon="mon.pve3", node="pve3"}: 15m15s
       CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 15m15s
@@ -817,9 +830,9 @@ cases:
       - 1 quorate_guest_off_timestamp_seconds{id="qemu/103", name="lab", node="pve1", cause="onboot"} = 1x31 stale
       - 1 pve_guest_info{id="qemu/103", tags="no-alert"} = 1x31 stale
     fires:
-      NodeDown{node="pve3"}: 1m
+      NodeDown{node="pve3"}: 30s
       GuestDown{id="qemu/101", name="db"}: 3m
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m15s
       ClusterUnreachable: 10m
     lasts: 39m
 
@@ -838,10 +851,10 @@ cases:
       - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="ha"} = 1x83 0x39 stale
       - 3 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="ha"} = 1x80 stale
     fires:
-      NodeDown{node="pve2"}: 1m
+      NodeDown{node="pve2"}: 30s
       GuestDown{id="qemu/101", name="db"}: 3m
       CephOSDDown{ceph_daemon="osd.2", node="unknown"}: 4m30s
-      HAFailoverFailed{id="qemu/100", node="pve2"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve2"}: 5m15s
       CephPGsDegraded: 20m
     ends: 23m15s
 
@@ -855,9 +868,9 @@ cases:
       - 123 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve4"} = 15+15x63 stale
       - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="onboot"} = 1x63 stale
     fires:
-      NodeDown{node="pve4"}: 1m
+      NodeDown{node="pve4"}: 30s
       GuestDown{id="qemu/101", name="db"}: 3m
-      HAFailoverFailed{id="qemu/100", node="pve4"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve4"}: 5m15s
       CephOSDDown{ceph_daemon="osd.4", hostname="pve4", node="pve4"}: 15m
       CephMonDown{ceph_daemon="mon.pve4", node="pve4"}: 15m
     ends: 19m
@@ -874,7 +887,7 @@ cases:
       - 123 quorate_ha_condition_seconds{condition="manager"} = 15+15x39 1 1 1 1 1+15x200
     fires:
       HAManagerDead: 2m45s
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m15s
     lasts: 25m
 
   - name: a restarted exporter knows only that the guest of a failed failover has the state error
@@ -884,7 +897,7 @@ cases:
       - 1 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x39 stale
       - 1 quorate_ha_condition_seconds{condition="error", id="qemu/100"} = _x39 1+15x200
     fires:
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m15s
     lasts: 40m
 
   - name: a guest is off in the last scrape before all nodes are shut down
@@ -994,10 +1007,10 @@ cases:
       - 1 quorate_ha_condition_seconds{condition="lost", id="qemu/100", node="pve3"} = 15+15x67 stale
       - 1 quorate_guest_off_timestamp_seconds{id="qemu/101", name="db", node="pve1", cause="onboot"} = 1x67 stale
     fires:
-      NodeDown{node="pve3"}: 1m
+      NodeDown{node="pve3"}: 30s
       GuestDown{id="qemu/101", name="db"}: 3m
       CephOSDDown{ceph_daemon="osd.2", hostname="pve3", node="pve3"}: 4m30s
-      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m45s
+      HAFailoverFailed{id="qemu/100", node="pve3"}: 5m15s
     ends: 20m15s
 
   - name: a node reboots for 10 minutes, and only one exporter has seen it leave
@@ -1014,7 +1027,7 @@ cases:
       - 3 quorate_guest_tasks_running{node="pve3", kind="other"} = 1
       - 3 quorate_boot_timestamp_seconds{node="pve3"} = 0
     fires:
-      GuestDown{id="qemu/100", name="db"}: 17m30s
+      GuestDown{id="qemu/100", name="db"}: 15m30s
 
   - name: the pools, disks and services of a node have faults, and those of another are near their limits
     series:
@@ -1065,11 +1078,11 @@ cases:
       - 1 quorate_container_disk_full_ratio{node="pve2", id="lxc/201", name="dns"} = _x80 1x240
     fires:
       ZFSPoolDegraded{node="pve3", pool="tank"}: 5m
-      ZFSPoolUnavailable{node="pve3", pool="tank"}: 12m
+      ZFSPoolUnavailable{node="pve3", pool="tank"}: 10m
       ContainerDiskNearFull{node="pve2", id="lxc/201", name="dns"}: 15m
       ContainerDiskFull{node="pve2", id="lxc/201", name="dns"}: 25m
       ThinPoolMetadataNearFull{node="pve3", pool="pve/data"}: 30m
-      ThinPoolMetadataFull{node="pve3", pool="pve/data"}: 34m
+      ThinPoolMetadataFull{node="pve3", pool="pve/data"}: 32m
     lasts: 36m
 
   - name: a thin pool fails with free metadata, and a ZFS pool is suspended
@@ -1079,8 +1092,8 @@ cases:
       - 2 quorate_thin_pool_failed{node="pve2", pool="pve/data"} = 0
       - 2 quorate_zfs_pool_fault{node="pve2", pool="tank"} = 2
     fires:
-      ThinPoolMetadataFull{node="pve3", pool="pve/data"}: 2m
-      ZFSPoolUnavailable{node="pve2", pool="tank"}: 2m
+      ThinPoolMetadataFull{node="pve3", pool="pve/data"}: 0s
+      ZFSPoolUnavailable{node="pve2", pool="tank"}: 0s
       ZFSPoolDegraded{node="pve2", pool="tank"}: 5m
 
   - name: Ceph calls a full pool, unfound objects and a missing manager only warnings
@@ -1089,7 +1102,7 @@ cases:
       - 123 ceph_health_detail{name="OBJECT_UNFOUND", severity="HEALTH_WARN"} = 1
       - 123 ceph_health_detail{name="MGR_DOWN", severity="HEALTH_WARN"} = 1
     fires:
-      CephPoolFull: 1m
+      CephPoolFull: 15s
       CephObjectsUnfound: 5m
       CephNoActiveMgr: 15m
 
@@ -1116,14 +1129,14 @@ cases:
       - 123 ceph_pg_peering{pool_id="1"} = 0x3 8x240
       - 123 ceph_health_detail{name="PG_AVAILABILITY", severity="HEALTH_WARN"} = 0x3 1x240
     fires:
-      CephPGsInactive: 2m45s
+      CephPGsInactive: 2m15s
 
   - name: PGs hang in peering, and Ceph raises no check
     series:
       - 123 ceph_pg_active{pool_id="1"} = 128x3 120x240
       - 123 ceph_pg_peering{pool_id="1"} = 0x3 8x240
     fires:
-      CephPGsInactive: 4m
+      CephPGsInactive: 3m30s
     lasts: 25m
 
   - name: a pool falls below min_size during a merge
@@ -1133,7 +1146,7 @@ cases:
       - 1 ceph_pg_active = 250-1x3 242-1x236
       - 1 ceph_pg_peered = 0x3 4x240
     fires:
-      CephPGsInactive: 2m
+      CephPGsInactive: 1m30s
 
   - name: the OSDs of a host go down and up for 20 minutes, and one of another host is restarted twice
     remote: true

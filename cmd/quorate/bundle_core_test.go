@@ -93,7 +93,7 @@ func TestBundleAdaptsEachCoreAlert(t *testing.T) {
 			}
 			for _, matchers := range parser.ExtractSelectors(tree) {
 				text := fmt.Sprint(matchers)
-				isOwnAlert := text == `[alertname="`+r.Alert+`" alertstate="firing" subject!="" __name__="ALERTS"]` // it has no job
+				isOwnAlert := text == `[alertname="`+r.Alert+`" alertstate="firing" __name__="ALERTS"]` // it has no job
 				isOurs := isOwnAlert || strings.Contains(text, `job=~"mine|mine-ceph"`)
 				if !isOurs || regexp.MustCompile(`__name__="(pve|ceph)_`).MatchString(text) {
 					t.Errorf("%s reads %s", r.Alert, text)

@@ -17,9 +17,17 @@ const (
 )
 
 // IsOff reports whether a guest without HA is off without an explanation. These are explanations: the guest is a template, is hibernated,
-// is locked by a running task or has the tag no-alert; or its node is offline, does not answer or still starts its guests.
+// is locked by a running task or has the tag no-alert; or its node is offline, does not answer, or still starts its guests and has not tried this one.
 func (s State) IsOff(g pve.Guest) bool {
-	return g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g) && !s.mayStartGuests(g.Node)
+	return g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g) && (!s.mayStartGuests(g.Node) || s.hasFailedToStart(g))
+}
+
+// hasFailedToStart reports whether the last start of a guest has failed, on its node and since the boot of that node.
+func (s State) hasFailedToStart(g pve.Guest) bool {
+	n, _ := s.Node(g.Node)
+	return slices.ContainsFunc(s.AllGuestFailures(), func(f GuestFailure) bool {
+		return f.Guest == g.SID() && f.Node == g.Node && f.Cause != OutOfMemory && s.At.Sub(f.At) < n.UpFor()
+	})
 }
 
 // IsOffElsewhere reports whether a guest of another node than SourceNode is off, and only that node can say why. A lock of a task is no
@@ -59,7 +67,7 @@ func HasNoAlertTag(g pve.Guest) bool { return slices.Contains(strings.Split(g.Ta
 // the time of the last start is unknown.
 func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time) {
 	const settled = 3 * time.Minute // for this long after a start, Proxmox VE can still show the guest as stopped
-	if s.IsOff(g) && onBoot && started.After(stopped) && s.At.Sub(started) > settled {
+	if s.IsOff(g) && onBoot && started.After(stopped) && (s.At.Sub(started) > settled || s.hasFailedToStart(g)) {
 		s.Crashed = append(s.Crashed, g)
 		if s.lastStarts == nil {
 			s.lastStarts = map[int]time.Time{}
@@ -82,7 +90,7 @@ func (s State) CrashedGuests() []pve.Guest {
 
 	for _, end := range s.Missing {
 		g, _ := s.Guest(end.VMID)
-		isOff := s.IsOff(g) && s.At.Sub(end.At) > taskListDelay
+		isOff := s.IsOff(g) && (s.At.Sub(end.At) > taskListDelay || s.hasFailedToStart(g))
 		if end.IsInterrupted { // it waits neither for "Start all" nor for a stop task
 			isOff = g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g)
 		}

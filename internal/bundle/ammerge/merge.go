@@ -225,7 +225,13 @@ func (r *Result) describe(example config, all []alert, choice Choice) error {
 	r.describeRoutes(merged, all, "critical", choice)
 	r.describeRoutes(merged, all, "warning", choice)
 	r.IsSilent = !slices.ContainsFunc(merged.possibleRoutes(withSeverity(all, "critical")), merged.isReal)
-	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, example, all))
+	waits := example
+	if choice.Core {
+		if waits, err = readFirstExample(); err != nil {
+			return err
+		}
+	}
+	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, waits, all))
 	return nil
 }
 

@@ -26,6 +26,7 @@ type OffGuest struct {
 	NoAlert    bool      // it has the tag no-alert
 	// FailsOnNewNode is true if the guest was taken over from a lost node, and has not run although a task has tried to start it.
 	FailsOnNewNode bool
+	Evidence       OutageEvidence
 }
 
 // AddTo adds a guest that is still off to s.Ended or s.Missing. It leaves out the causes that the verdict finds without the
@@ -47,6 +48,7 @@ func (g OffGuest) AddTo(s *cluster.State) {
 // addGuests adds the facts about guests to f. f.Absences must be set already.
 func (t *Tracker) addGuests(f *TrackerResult, r Reading) {
 	s := r.State
+	services := r.managedServices()
 	f.ShouldRun = map[pve.GuestID]bool{}
 	for id, g := range t.memory.Guests {
 		if g.Name != "" { // a guest without a name was never listed with a status
@@ -79,6 +81,7 @@ func (t *Tracker) addGuests(f *TrackerResult, r Reading) {
 			if g.Off.isOngoing() {
 				off.Since = g.Off.Since
 				off.FailsOnNewNode = g.failsOnNewNode(s)
+				off.Evidence = r.evidenceOf(id, g, services[id.String()])
 			}
 			f.Off = append(f.Off, off)
 		}

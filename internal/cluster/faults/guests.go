@@ -366,12 +366,13 @@ func (t *Tracker) outageOf(id pve.GuestID, g, before guest, cause Cause, s statu
 	now := r.State.At
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
 	hasEnded := g.Ran || g.Own.EndedBy != "" || cause == StartsAtBoot && r.wasStartedLongAgo(g)
+	hasFailed := r.evidenceOf(id, g, service) == StartFailed
 
 	o := g.Off
 	o.Due = time.Time{}
 	due := cmp.Or(g.Off.Due, now)
 	isOver := s == running || cause == "" || t.wasStoppedForLock(id, before, s, service, now)
-	isOverdue := hasEnded || now.Sub(due) >= guestStartTimeout && !(cause == StartsAtBoot && r.awaitsStartAll(g))
+	isOverdue := hasEnded || hasFailed || now.Sub(due) >= guestStartTimeout && !(cause == StartsAtBoot && r.awaitsStartAll(g))
 
 	switch {
 	case o.isOngoing() && isOver:

@@ -9,7 +9,11 @@ import (
 const (
 	// OSDDownDelay is how long an OSD may be down before that counts. A shutdown stops the OSDs before their node leaves the cluster.
 	OSDDownDelay = time.Minute
-	// osdRebootTime is how long after its node has left the cluster an OSD may be down. With the wait of the alert, that is 15 minutes.
+	// OSDFailureDelay follows OSDDownDelay if nothing shows planned work, and osdWorkDelay otherwise. An upgrade can keep an OSD on a
+	// hard disk down for minutes.
+	OSDFailureDelay = 30 * time.Second
+	osdWorkDelay    = 270 * time.Second
+	// osdRebootTime is how long after its node has left the cluster an OSD may be down. With osdWorkDelay, that is 15 minutes.
 	osdRebootTime = 630 * time.Second
 	// osdStartTime is how long the OSDs of a node may need to start after its return.
 	osdStartTime = 2 * time.Minute
@@ -22,8 +26,15 @@ type OSDWatch struct {
 	started    time.Time
 	notUpSince map[string]time.Time // of each OSD that was seen up; zero while it is up
 	downAt     map[string]time.Time // when each OSD was last seen down; only recent times
+	waits      map[string]osdWait   // of the OSDs that are down
 	away       map[string]awayNode
 	offline    map[string]bool // in the last reading with quorum; nil before that
+}
+
+// An osdWait is the time for which an OSD is down without the excuse of a reboot.
+type osdWait struct {
+	since     time.Time // zero while it has that excuse
+	mayBeWork bool
 }
 
 // An awayNode is a node that is known to have failed or shut down, or that has just come back.
@@ -31,7 +42,13 @@ type awayNode struct{ left, lastAbsent time.Time }
 
 // NewOSDWatch returns the OSDWatch of an exporter that starts at a time.
 func NewOSDWatch(started time.Time) *OSDWatch {
-	return &OSDWatch{started: started, notUpSince: map[string]time.Time{}, downAt: map[string]time.Time{}, away: map[string]awayNode{}}
+	return &OSDWatch{
+		started:    started,
+		notUpSince: map[string]time.Time{},
+		downAt:     map[string]time.Time{},
+		waits:      map[string]osdWait{},
+		away:       map[string]awayNode{},
+	}
 }
 
 // ObserveNodes takes the nodes of a reading. offline is nil if they are unknown. left has each node that is known to have failed or shut
@@ -65,6 +82,31 @@ func (w *OSDWatch) ObserveOSDs(now time.Time, up map[string]bool) {
 		}
 	}
 	maps.DeleteFunc(w.downAt, func(_ string, at time.Time) bool { return now.Sub(at) > endedOutageRetention })
+	maps.DeleteFunc(w.waits, func(osd string, _ osdWait) bool { return len(up) > 0 && !w.downAt[osd].Equal(now) })
+}
+
+// ObserveDown takes an OSD that is down in the last reading, and reports whether that has lasted too long for planned work. node is "" if it
+// is unknown. isPrepared is true if somebody may have prepared its stop: a flag such as noout is set, or the OSD is out.
+func (w *OSDWatch) ObserveDown(now time.Time, osd, node string, isPrepared bool) (hasFailed bool) {
+	wait, wasDown := w.waits[osd]
+	_, wasUp := w.notUpSince[osd]
+	if !wasDown {
+		wait.mayBeWork = isPrepared || !wasUp // a new OSD is down until its first start
+	}
+	wait.mayBeWork = wait.mayBeWork || node == "" || w.IsAway(node)
+
+	if w.MayReboot(now, osd, node) {
+		wait.since = time.Time{}
+	} else {
+		wait.since = cmp.Or(wait.since, now)
+	}
+	w.waits[osd] = wait
+
+	delay := OSDFailureDelay
+	if wait.mayBeWork {
+		delay = osdWorkDelay
+	}
+	return !wait.since.IsZero() && now.Sub(wait.since) >= delay-scrapeJitter
 }
 
 // WasDown reports whether an OSD was seen down in the last minutes.

@@ -5,27 +5,46 @@ import (
 	"time"
 )
 
-// Each character is a scrape: x if the guest is off, 1 if that is confirmed, and 2 if it fails repeatedly.
-func TestAnOutageIsConfirmedByItsThirdScrape(t *testing.T) {
+// Each character is a scrape. The guest runs (.), has crashed (x), has failed to start (f), may start (m), waits for its turn (w), or is
+// not listed (_). The result is 1 if its outage is confirmed, and 2 if it fails repeatedly.
+func TestAnOutageWaitsAsLongAsItsEvidenceNeeds(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		age, uptime time.Duration // of the exporter, and of the node
 		off, want   string
 	}{
 		{"a crash", time.Hour, time.Hour, ".xxxx.", "...11."},
+		{"a failed start", time.Hour, time.Minute, "wff.", ".11."},
+		{"it may still start", time.Hour, time.Hour, "mmmmmmmmmmmm", "..........11"},
+		{"its turn comes late", time.Hour, time.Hour, "wwwwwwwwwwwwmmm.", "................"},
+		{"a task begins after the crash", time.Hour, time.Hour, "xxxmm", "..111"},
 		{"single scrapes", time.Hour, time.Hour, "x..x..x", "......."},
-		{"a second crash, or quorum is back", time.Hour, time.Hour, "xxx...x", "..1...1"},
-		{"after a restart", 0, time.Hour, ".....xx", ".....11"},
-		{"after a boot", 0, time.Minute, "xxx", "..1"},
-		{"three crashes", time.Hour, time.Hour, "xxx...xxx...xxx...x.......", "..1...111...1112221222222."},
-		{"it runs for long in between", time.Hour, time.Hour, "xxx...xxx.......xxx.", "..1...111.......111."},
+		{"a second crash", time.Hour, time.Hour, "xxx...x", "..1...1"},
+		{"quorum is back", time.Hour, time.Hour, "xxx__________m", "..1..........1"},
+		{"after a restart", 0, time.Hour, ".....mm", ".....11"},
+		{"a crash after a restart", 0, time.Hour, ".xxx", "...1"},
+		{"after a boot", 0, time.Minute, "mmm", "..."},
+		{"four crashes", time.Hour, time.Hour, "x..x..x..x.......", "..........222222."},
+		{"it runs for long in between", time.Hour, time.Hour, "xxx.......mmm.", "..1..........."},
 	} {
 		now := time.Unix(1e9, 0)
 		w := NewOutageWatch(now.Add(-tt.age))
-		boots := map[string]time.Time{"qemu/100": now.Add(-tt.uptime)}
+		boot := now.Add(-tt.uptime)
 		got := ""
 		for _, c := range tt.off {
-			w.Observe(now, map[string]bool{"qemu/100": c == 'x'}, boots)
+			readings := map[rune]OutageReading{
+				'.': {},
+				'x': {Since: now, Boot: boot, Evidence: HasCrashed},
+				'f': {Since: now, Boot: boot, Evidence: StartFailed},
+				'm': {Since: now, Boot: boot},
+				'w': {Since: now, Boot: boot, AwaitsTurn: true},
+			}
+			outages := map[string]OutageReading{}
+			if reading, isListed := readings[c]; isListed {
+				outages["qemu/100"] = reading
+			}
+
+			w.Observe(now, outages)
 			switch {
 			case w.IsConfirmed("qemu/100"):
 				got += "1"

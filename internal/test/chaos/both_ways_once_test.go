@@ -14,8 +14,8 @@ func TestEachResetIsOneAlertInBothWays(t *testing.T) {
 	}
 
 	playBothWays(t, []bothCase{
-		{name: "two resets", cluster: quick, begin: resetsTwice, lasts: 8 * time.Minute, want: []string{nodeHasBooted, nodeHasBooted}},
-		{name: "the exporters restart", cluster: quick, begin: resets, restartsAt: 3 * time.Minute, lasts: 7 * time.Minute, want: []string{nodeHasBooted}},
+		{name: "two resets", cluster: quick, begin: resetsTwice, lasts: 8 * time.Minute, want: []string{nodeIsDown, nodeIsDown, nodeHasBooted, nodeHasBooted}},
+		{name: "the exporters restart", cluster: quick, begin: resets, restartsAt: 3 * time.Minute, lasts: 7 * time.Minute, want: []string{nodeIsDown, nodeHasBooted}},
 	})
 }
 

@@ -22,6 +22,7 @@ func faultShapes() []faultShape {
 		{"it gets worse", worseningCases(), alertsThatDoNotWorsen(), (*restartRun).checkWorseningFault},
 		{"two events between two readings", unseenCases(), nil, (*restartRun).checkUnseenEvents},
 		{"one answer is lost", lostAnswerCases(), nil, (*restartRun).checkLostAnswers},
+		{"the data has a gap", gapCases(), nil, (*restartRun).checkGaps},
 	}
 }
 

@@ -101,7 +101,9 @@ func (t *target) endsWithTime(metric string, v float64) bool {
 	case "quorate_osd_down":
 		return v == 2
 	case "quorate_guest_down":
-		return v == 2 || v == 0 && t.now-t.differedAt < faults.GuestDownDelay
+		return v == 2 || v == 0 && t.now-t.differedAt < faults.GuestDoubtDelay
+	case "pve_cluster_quorum": // quorate_node_corosync_down follows
+		return v == 0 && t.now-t.differedAt < time.Minute
 	case "quorate_vm_pause_seconds":
 		return v > 1 // no rule reads a normal pause
 	}

@@ -17,7 +17,6 @@ type tokenResult struct {
 const (
 	causeIsUnseen = "the token may not read the journal"
 	coreLacksIt   = "the core has no alert for it"
-	isOnlyAReset  = "the node is back too soon, so only the warning about its reset fires"
 	bootIsUnseen  = "without pve-cluster the node has no API, and looks as if it were still off"
 )
 
@@ -51,8 +50,8 @@ func tokenNodeRows() map[string]tokenResult {
 	down := pages("NodeDown", 2, "pve2")
 	noAgent := warns("HALRMDead", 5, "pve2")
 	return map[string]tokenResult{
-		"node resets, and boots in 45 s":                          fires().because(isOnlyAReset),
-		"node resets, and boots in 45 s, and a VM does not start": fires(pages("GuestDown", 5, plainGuestName)),
+		"node resets, and boots in 45 s":                          fires(down),
+		"node resets, and boots in 45 s, and a VM does not start": fires(down, pages("GuestDown", 5, plainGuestName)),
 
 		"corosync is dead on a node without HA guests": fires(down, atRisk),
 		"corosync hangs on a node without HA guests":   fires(down, atRisk),

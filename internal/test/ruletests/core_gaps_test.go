@@ -11,16 +11,64 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-const gapLength = time.Minute
+const (
+	gapLength = time.Minute
+	// A wait of at least longWait goes on for the first bridgedGap of a gap. A shorter "for" begins again.
+	longWait   = 5 * time.Minute
+	bridgedGap = 90 * time.Second
+)
+
+func coreAlertsByName(t *testing.T) map[string]alerts.Rule {
+	all := map[string]alerts.Rule{}
+	for _, r := range coreAlerts(t) {
+		all[r.Alert] = r
+	}
+	return all
+}
+
+// All scrapes fail from the last step of a short wait on, and from just before bridgedGap of a long one.
+func TestAGapStartsNoAlertOfTheCore(t *testing.T) {
+	testkit.Slow(t)
+	all, rules := readCoreCases(t), coreAlertsByName(t)
+	isTested := map[string]bool{"ClusterUnreachable": true, "QuorateNoTargets": true, "QuorateDown": true} // the gap is their fault
+	for _, c := range all.Cases {
+		for alert, at := range c.Fires {
+			name, own := parseCoreSeries(t, alert)
+			wait := coreWait(t, rules[name])
+			if wait == 0 || isTested[name] {
+				continue
+			}
+			isTested[name] = true
+
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				start, end := time.Duration(at), time.Duration(at)+5*time.Minute
+				if wait >= longWait {
+					start -= bridgedGap + coreStep
+				}
+				interrupted := c
+				for ; start <= end; start += gapLength {
+					interrupted.gaps = append(interrupted.gaps, start)
+				}
+
+				firing := "ALERTS" + own.Set("alertname", name).Set("alertstate", "firing").Labels().String()
+				test := coreTest{Name: alert, Interval: coreStep.String(), Input: interrupted.input(t, all, coreJob{Name: "quorate"})}
+				test.Checks = []coreCheck{{Expr: "last_over_time(" + firing + "[1h])", At: model.Duration(end)}}
+				test.run(t, name)
+			})
+		}
+	}
+}
 
 // The first gap begins with the last step of the wait, and the second one when the alert has fired for 2 minutes.
 func TestCoreAlertsSurviveGapsOfAMinute(t *testing.T) {
 	testkit.Slow(t)
 	all := readCoreCases(t)
-	rules := map[string]bool{}
+	rules, byName := map[string]bool{}, coreAlertsByName(t)
 	for _, c := range all.Cases {
 		if c.Brief || c.Lasts > 0 || c.Ends > 0 {
 			continue
@@ -34,9 +82,15 @@ func TestCoreAlertsSurviveGapsOfAMinute(t *testing.T) {
 			t.Run(c.Name+"/"+alert, func(t *testing.T) {
 				t.Parallel()
 				due := time.Duration(at) + gapLength
+				if wait := parseWait(t, byName[name].For); wait < longWait {
+					due += wait
+				}
 				gaps := []time.Duration{max(time.Duration(at)-coreStep, coreStep), due + 2*time.Minute}
 				interrupted := c
 				interrupted.gaps = gaps
+				if name == "CephOSDDown" { // the exporter has its whole wait, and restarts in a gap
+					interrupted.gaps = gaps[1:]
+				}
 				test := coreTest{Name: alert, Interval: coreStep.String(), Input: interrupted.input(t, all, coreJob{Name: "quorate"})}
 
 				for now := due; now <= gaps[1]+2*gapLength; now += coreStep {

@@ -77,7 +77,7 @@ func (e caseExporter) addJudgements(t *testing.T, edited normal.Settings, edited
 	t.Helper()
 	all := e.parse(t)
 	judge := collector.NewCoreMetrics(time.Unix(-3600, 0))
-	owners := &collector.Owners{}
+	owners, past := &collector.Owners{}, &collector.PastFaults{}
 	judged := map[string][]string{}
 	for step := range coreSamples + 1 {
 		now := time.Unix(0, 0).Add(time.Duration(step) * coreStep)
@@ -85,6 +85,7 @@ func (e caseExporter) addJudgements(t *testing.T, edited normal.Settings, edited
 		if f.Is("up", 0) {
 			judge = collector.NewCoreMetrics(now)
 			owners = &collector.Owners{}
+			past = &collector.PastFaults{}
 		}
 		if delete(f, "up"); len(f) == 0 {
 			continue
@@ -102,7 +103,7 @@ func (e caseExporter) addJudgements(t *testing.T, edited normal.Settings, edited
 			settings = edited
 		}
 		var forCore collector.Metrics
-		collector.NewAlertScrape(now, f, settings, owners).AddTo(&forCore, f)
+		collector.NewAlertScrape(now, f, settings, owners, past).AddTo(&forCore, f)
 		families = append(families, gatherAll(t, &forCore)...)
 
 		for _, family := range families {

@@ -68,11 +68,7 @@ func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 		}
 		wait += time.Duration(steps) * coreStep
 	}
-	// The best value in a range delays an alert. The worst one only delays its end.
-	if m := regexp.MustCompile(`max_over_time\(quorate_alert_value\{alert="CephMonitorsUnreachable"\}\[(\w+)\]`).FindStringSubmatch(r.Expr); m != nil {
-		wait += parseWait(t, m[1]).Truncate(coreStep)
-	}
-	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": tracker.OSDDownDelay, "quorate_guest_down": tracker.GuestDownDelay} {
+	for metric, inExporter := range map[string]time.Duration{"quorate_osd_down": tracker.OSDDownDelay + tracker.OSDFailureDelay, "quorate_guest_down": tracker.GuestDownDelay} {
 		if slices.Contains(collector.AlertSources()[r.Alert], metric) {
 			wait += inExporter
 		}
@@ -97,7 +93,7 @@ func TestRunbooksStateTheWaitsOfTheCore(t *testing.T) {
 		}
 
 		for _, hold := range statedWaits(t, "keeps its last state for", core) {
-			if !strings.Contains(r.Expr, "["+model.Duration(hold).String()+":15s]") {
+			if !strings.Contains(r.Expr, "["+model.Duration(hold).String()) {
 				t.Errorf("%s does not keep its state for %s, as its runbook states", r.Alert, hold)
 			}
 		}

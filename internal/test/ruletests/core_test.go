@@ -48,9 +48,9 @@ func TestEachCoreRuleIsAnAlertWithTextsAndAComment(t *testing.T) {
 	}
 }
 
-// ownState returns the only selector of ALERTS that the rule of an alert may have.
+// ownState returns the selector with which a rule keeps its alert on an old value. It is the only one of ALERTS that the rule may have.
 func ownState(alert string) string {
-	return `ALERTS{alertname="` + alert + `", alertstate="firing", subject!=""}`
+	return `ALERTS{alertname="` + alert + `", alertstate="firing"}`
 }
 
 func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
@@ -66,9 +66,6 @@ func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 
 	for _, r := range coreAlerts(t) {
 		reason, isException := exceptions[r.Alert]
-		if strings.Contains(r.Expr, ownState(r.Alert)) {
-			reason, isException = "it delays its end without keep_firing_for, which no exception could cut short", true
-		}
 		if isLong := len(r.Expr) > limit; isLong && !isException {
 			t.Errorf("%s has %d characters: let the exporter do its joins and excuses", r.Alert, len(r.Expr))
 		} else if isException && !isLong {

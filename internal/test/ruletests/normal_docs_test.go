@@ -124,8 +124,8 @@ func TestEachCoreAlertReadsWhatTheExporterHasJudgedForIt(t *testing.T) {
 		_, hasLimit := normal.LimitOf(r.Alert)
 		switch {
 		case others[r.Alert] != "", slices.Contains(normal.Causes(), r.Alert), reads("quorate_alert_excused"):
-		case !reads("quorate_alert_value"), sources[r.Alert] == nil, hasLimit != reads("quorate_alert_limit"):
-			t.Errorf("%s must read its own series of quorate_alert_value, and those of quorate_alert_limit if it has a limit", r.Alert)
+		case sources[r.Alert] == nil, hasLimit == reads("quorate_alert_value"), hasLimit != reads("quorate_alert_fault"):
+			t.Errorf("%s must read its own series of quorate_alert_value, or those of quorate_alert_fault if it has a limit", r.Alert)
 		}
 
 		for _, metric := range sources[r.Alert] {

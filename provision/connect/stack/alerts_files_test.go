@@ -58,8 +58,7 @@ func (d *debian) wantFiring(file string, want map[string][]string) {
 	test := "rule_files: [rules.yaml]\nevaluation_interval: 1m\ntests:\n- interval: 1m\n  input_series:\n"
 	for _, cluster := range []string{"pve", "lab"} {
 		for series, value := range map[string]string{
-			`quorate_alert_value{alert="StorageNearFull", storage="nas"`: "0.99",
-			`quorate_alert_limit{alert="StorageNearFull", storage="nas"`: "0.95",
+			`quorate_alert_fault{alert="StorageNearFull", storage="nas"`: "0.99",
 			`pve_memory_usage_bytes{id="qemu/103"`:                       "99",
 			`pve_memory_size_bytes{id="qemu/103"`:                        "100",
 		} {
