@@ -19,6 +19,7 @@ func coreFamilies() []*Family {
 	return []*Family{
 		coreVersion, nodeDown, nodeCorosyncDown, osdDown, osdsKnown, cephCheckRaised, guestDown, guestExcused, failoverFailed,
 		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown, unexpectedBoot, remoteOutage,
+		outageLevel, outageDisputed, guestsOverview, haLevel,
 	}
 }
 
@@ -65,6 +66,7 @@ func (j *CoreMetrics) Observe(m *Metrics, now time.Time, f MetricSet, tracked *f
 		lastSigns = tracked.LastSigns
 		overdue := j.addGuestsDown(m, now, f, tracked.Off)
 		m.addOutages(now, f, tracked, overdue)
+		m.addLevels(f, tracked.Guests)
 	}
 	j.osds.ObserveNodes(now, f.offlineNodes(), f.departures(lastSigns))
 	j.addCephFaults(m, now, f)

@@ -72,45 +72,27 @@ func TestNoAlertsNeedsRulesAndData(t *testing.T) {
 	}
 }
 
-func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
-	const someRest = "No guest is down; some are stopped or paused"
-	running := append(withToken("pve1"), guestInfo(`cluster="a",id="qemu/100"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"})
-	second := guestInfo(`cluster="a",id="qemu/101"`, "1")
-	notOnBoot := input{`pve_onboot_status{cluster="a",id="qemu/101"}`, "0"}
-
+func TestAllGuestsRunOnlyIfEachExporterSaysSo(t *testing.T) {
+	second := func(up, overview string) []input {
+		return []input{{`up{cluster="a",instance="2"}`, up}, {`quorate_guests_overview{cluster="a",instance="2"}`, overview}}
+	}
 	for name, c := range map[string]struct {
 		more []input
 		want string
 	}{
 		"all run":             {nil, "All guests run"},
-		"a stopped guest":     {[]input{second, notOnBoot, {`pve_up{cluster="a",id="qemu/101"}`, "0"}}, someRest},
-		"no pvestatd":         {[]input{second, notOnBoot}, ""},
-		"a hanging guest":     {[]input{{`quorate_guest_affected_info{cluster="a",id="qemu/100",effect="storage"}`, "1"}}, ""},
-		"one hangs elsewhere": {[]input{{`quorate_guest_affected_info{cluster="b",id="qemu/100",effect="storage"}`, "1"}}, "All guests run"},
-		"a paused guest":      {[]input{{`quorate_guest_status{cluster="a",id="qemu/100",status="paused"}`, "1"}}, someRest},
-		"an unread guest":     {[]input{second}, ""},
-		"an unread node":      {constant(map[string]string{`up{cluster="a",instance="2"}`: "1", `quorate_guests_known{cluster="a",instance="2"}`: "0"}), ""},
-		"a silent target":     {[]input{{`up{cluster="a",instance="pve2"}`, "0"}}, ""},
-		"a lost guest":        {[]input{{`quorate_guest_outage_info{cluster="a",id="qemu/101",node="pve3",state="stays_off"}`, "1"}}, ""},
+		"one lists no guests": {second("1", "4"), "All guests run"},
+		"a stopped guest":     {second("1", "2"), "No guest is down; some are stopped or paused"},
+		"a hanging guest":     {second("1", "1"), ""},
+		"one hangs elsewhere": {[]input{{`up{cluster="b"}`, "1"}, {`quorate_guests_overview{cluster="b"}`, "1"}}, "All guests run"},
+		"an unread node":      {second("1", "0"), ""},
+		"a silent target":     {second("0", "3"), ""},
+		"a lost guest":        {[]input{{`quorate_guest_outage_level{cluster="a",id="qemu/101",node="pve3",kind="lost"}`, "8"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withoutRules(t, slices.Concat(running, c.more), wantAllClear(reportedOffTable(), c.want))
+			withoutRules(t, append(withToken("pve1"), c.more...), wantAllClear(reportedOffTable(), c.want))
 		})
 	}
-}
-
-// An exporter that has just started does not yet know that the values of a node stand still, and exports the old status.
-func TestAllGuestsRunOnlyIfTheExportersAgree(t *testing.T) {
-	const ofSecond = `cluster="a",instance="2",id="qemu/100"`
-	inputs := slices.Concat(twoTokens(withToken("pve1")), []input{
-		guestInfo(`cluster="a",instance="1",id="qemu/100"`, "1"), {`pve_up{cluster="a",instance="1",id="qemu/100"}`, "1"},
-		guestInfo(ofSecond, "1"),
-	})
-	table := reportedOffTable()
-
-	withoutRules(t, inputs, wantAllClear(table, ""))
-	withoutRules(t, append(inputs, input{`pve_up{` + ofSecond + `}`, "0"}), wantAllClear(table, "No guest is down; some are stopped or paused"))
-	withoutRules(t, append(inputs, input{`pve_up{` + ofSecond + `}`, "1"}), wantAllClear(table, "All guests run"))
 }
 
 // Without the privilege VM.Audit, the API reports no error. It lists no guest, and none without a backup job.
@@ -118,7 +100,7 @@ func TestAnEmptyListOfGuestsIsNoAllClear(t *testing.T) {
 	inputs := constant(map[string]string{
 		`up{cluster="a"}`:                      "1",
 		`pve_cluster_quorum{cluster="a"}`:      "1",
-		`quorate_guests_known{cluster="a"}`:    "1",
+		`quorate_guests_overview{cluster="a"}`: "4",
 		`pve_not_backed_up_total{cluster="a"}`: "0",
 	})
 	inputs = append(inputs, guestInfo(`cluster="b",id="qemu/100"`, "1"))
@@ -134,19 +116,17 @@ func TestAllGuestsAreInABackupJobOnlyIfProxmoxVESaysSo(t *testing.T) {
 }
 
 func TestEachTableSaysWhatHappensToAGuestOfALostNode(t *testing.T) {
-	words := map[string]string{
-		"restarting": "to be restarted by HA", "may_not_restart": "may not restart", "stays_off": "stays off", "restart_unknown": "restart unknown",
-	}
+	words := map[string]string{"5": "to be restarted by HA", "6": "restart unknown", "7": "may not restart", "8": "stays off"} // by level and ID
 	inputs := lostNode()
-	lose := func(id, state string) {
-		inputs = append(inputs, input{fmt.Sprintf(`quorate_guest_outage_info{cluster="a",node="pve3",id=%q,state=%q}`, id, state), "1"})
+	lose := func(instance, id, level string) {
+		inputs = append(inputs, input{fmt.Sprintf(`quorate_guest_outage_level{cluster="a",instance=%q,node="pve3",id=%q}`, instance, id), level})
 	}
-	for state := range words {
-		lose(state, state)
+	for level := range words {
+		lose("1", level, level)
 	}
-	lose("disputed", "restarting")
-	lose("disputed", "restart_unknown")
-	words["disputed"] = "restart unknown"
+	lose("1", "differs", "5")
+	lose("2", "differs", "6")
+	words["differs"] = "restart unknown"
 	for id := range words {
 		inputs = append(inputs, guestInfo(`cluster="a",node="pve3",id="`+id+`"`, "1"))
 	}

@@ -113,7 +113,7 @@ func (w walk) inputs() []input {
 			put(alone, r)
 		}
 		switch {
-		case r.name == "pve_cluster_quorum", r.name == "quorate_source_up", r.name == "quorate_guests_known": // a copy is valid only while its original is
+		case r.name == "pve_cluster_quorum", r.name == "quorate_source_up", r.name == "quorate_guests_overview": // a copy is valid only while its original is
 			if here {
 				putOnEachNode(oneCopy, r)
 				putOnEachNode(threeCopies, r)
@@ -141,7 +141,8 @@ func invented() []recording {
 	return []recording{
 		{"quorate_boot_timestamp_seconds", boot, "1+0x100"},
 		{"quorate_guests_running", `node="pve1",` + target, "2+0x100"},
-		{"quorate_guests_known", target, "1+0x100"},
+		{"quorate_guests_overview", target, "3+0x100"},
+		{"quorate_ha_guest_level", `id="qemu/102",witness="true",` + target, "0+0x100"},
 		{"quorate_node_info", `node="pve1",` + target, "1+0x100"},
 		{"quorate_boot_id", boot, "7+0x100"},
 		{"quorate_watchdog_near_miss_timestamp_seconds", `node="pve1",` + target, "1+0x100"},

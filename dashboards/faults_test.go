@@ -2,6 +2,8 @@ package dashboards
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -12,14 +14,19 @@ func wantNoValue(t *testing.T, uid, title string) exprTest {
 	return exprTest{Expr: of(panelQuery(t, uid, title), "a"), At: at(5)}
 }
 
-// Without a master, HA reports only the requested states.
-func TestAnHAGuestOfALostNodeIsNotOKWithoutAMaster(t *testing.T) {
-	inputs := append(lostNode(),
-		guestInfo(`cluster="a",id="qemu/100",node="pve1"`, "1"), input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
-		guestInfo(`cluster="a",id="qemu/300",node="pve3"`, "1"),
-		input{`pve_ha_requested_state{cluster="a",id="qemu/100",state="started"}`, "1"},
-		input{`pve_ha_requested_state{cluster="a",id="qemu/300",state="started"}`, "1"})
-	withoutRules(t, inputs, wantTile(t, uidCluster, "HA guests", "a", 3))
+// haLevel returns the level of an HA guest that should run, from an exporter of the cluster "a".
+func haLevel(labels, witness, level string) []input {
+	return []input{
+		{`quorate_ha_guest_level{cluster="a",` + labels + `,witness="` + witness + `"}`, level},
+		{`pve_ha_requested_state{cluster="a",` + labels + `,state="started"}`, "1"},
+	}
+}
+
+func TestTheWorstHAGuestCountsButNoStoppedOne(t *testing.T) {
+	inputs := append(lostNode(), haLevel(`id="qemu/100"`, "true", "0")...)
+	inputs = append(inputs, input{`quorate_ha_guest_level{cluster="a",id="qemu/101",witness="true"}`, "1"})
+	withoutRules(t, inputs, wantTile(t, uidCluster, "HA guests", "a", 0))
+	withoutRules(t, append(inputs, haLevel(`id="qemu/300"`, "false", "3")...), wantTile(t, uidCluster, "HA guests", "a", 3))
 }
 
 func TestANodeWithoutCorosyncIsNoWitnessOfALostQuorumWhileAnotherIsSilent(t *testing.T) {
@@ -40,10 +47,10 @@ func TestGuestsThatCameBackDuringARestartOfPrometheusAreNotOff(t *testing.T) {
 	inputs := []input{
 		{`up{cluster="a"}`, "1x50"},
 		{`pve_cluster_quorum{cluster="a"}`, "1x50"},
-		{`quorate_guest_outage_info{cluster="a",id="qemu/100",node="pve3",state="stays_off"}`, "1"},
-		{`quorate_guest_outage_info{cluster="a",id="qemu/101",state="off"}`, "1"},
-		{`quorate_guest_down{cluster="a",id="qemu/102"}`, "1"},
-		{`quorate_guest_down{cluster="a",id="qemu/103"}`, "1x50"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/100",node="pve3",kind="lost"}`, "8"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/101",kind="off"}`, "4"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/102",kind="down",own="true"}`, "4"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/103",kind="down",own="true"}`, "4x50"},
 	}
 	before, after := wantTile(t, uidCluster, "Guests down", "a", 4), wantTile(t, uidCluster, "Guests down", "a", 1)
 	before.At = "1m"
@@ -51,16 +58,27 @@ func TestGuestsThatCameBackDuringARestartOfPrometheusAreNotOff(t *testing.T) {
 	withoutRules(t, inputs, before, after)
 }
 
-// pve1 has booted without quorum, and still has the files from before HA moved vm:100 to pve2.
-func TestAGuestThatHAHasMovedIsNotOffOnItsOldNode(t *testing.T) {
+func TestOnlyAnExporterThatAnswersDisputesAnOutageOfItsKind(t *testing.T) {
 	inputs := constant(map[string]string{
-		`quorate_guests_running{cluster="a",instance="pve2",node="pve2"}`:                 "1",
-		`pve_ha_service_node_info{cluster="a",instance="pve2",id="qemu/100",node="pve2"}`: "1",
+		`up{cluster="a",instance="pve3"}`: "0",
+		`quorate_guest_outage_disputed{cluster="a",instance="pve2",id="qemu/100",kind="lost"}`: "1",
+		`quorate_guest_outage_disputed{cluster="a",instance="pve2",id="qemu/101",kind="down"}`: "1",
+		`quorate_guest_outage_disputed{cluster="a",instance="pve3",id="qemu/102",kind="lost"}`: "1",
 	})
-	for _, id := range []string{"qemu/100", "qemu/101"} {
-		inputs = append(inputs, input{`quorate_guest_outage_info{cluster="a",instance="pve1",node="pve1",state="not_started",id="` + id + `"}`, "1"})
+	for _, id := range []string{"qemu/100", "qemu/101", "qemu/102"} {
+		inputs = append(inputs, input{`quorate_guest_outage_level{cluster="a",instance="pve1",node="pve1",kind="lost",id="` + id + `"}`, "4"})
 	}
-	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/101",node="pve1"}`, 4}))
+	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/101",node="pve1"}`, 4}, sample{`{id="qemu/102",node="pve1"}`, 4}))
+}
+
+func TestANodeWithoutQuorumIsBelievedOnlyAboutItsOwnGuests(t *testing.T) {
+	inputs := constant(map[string]string{
+		`up{cluster="a",instance="pve1"}`: "1", `pve_cluster_quorum{cluster="a",instance="pve1"}`: "0",
+		`up{cluster="a",instance="pve2"}`: "1", `pve_cluster_quorum{cluster="a",instance="pve2"}`: "1",
+		`quorate_guest_outage_level{cluster="a",instance="pve1",node="pve1",id="qemu/100",kind="down",own="true"}`: "4",
+		`quorate_guest_outage_level{cluster="a",instance="pve1",node="pve2",id="qemu/200",kind="absent"}`:          "6",
+	})
+	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/100",node="pve1"}`, 4}))
 }
 
 func TestAGuestOfALostNodeKeepsItsNameAndItsLastBackup(t *testing.T) {
@@ -89,9 +107,9 @@ func TestGuestsStayOffBetweenTwoRareScrapes(t *testing.T) {
 		{`up{cluster="a"}`, "1x2"},
 		{`pve_cluster_quorum{cluster="a"}`, "1x2"},
 		{`quorate_guests_running{cluster="a",node="pve1"}`, "1x2"},
-		{`quorate_guest_outage_info{cluster="a",id="qemu/100",node="pve3",state="stays_off"}`, "1x2"},
-		{`quorate_guest_outage_info{cluster="a",id="qemu/101",state="off"}`, "1x2"},
-		{`quorate_guest_down{cluster="a",id="qemu/102"}`, "1x2"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/100",node="pve3",kind="lost"}`, "8x2"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/101",kind="off"}`, "4x2"},
+		{`quorate_guest_outage_level{cluster="a",id="qemu/102",kind="down",own="true"}`, "4x2"},
 	}
 	want := wantTile(t, uidCluster, "Guests down", "a", 3)
 	want.At = "230s"
@@ -132,28 +150,21 @@ func TestAGuestOfASilentNodeCountsAsRunningIfItHasAProcess(t *testing.T) {
 
 func TestAVMThatIsPausedAfterItsMigrationIsHaltedUnlessItWasPausedBefore(t *testing.T) {
 	inputs := append(withToken("pve1"), constant(map[string]string{
-		`quorate_guest_outage_info{cluster="a",id="qemu/100",node="pve1",state="paused_after_migration"}`: "1",
-		`quorate_guest_outage_info{cluster="a",id="qemu/101",node="pve1",state="paused_after_migration"}`: "1",
-		`qemu_migration_source_paused_timestamp_seconds{cluster="a",instance="pve2",vmid="101"}`:          "1",
+		`quorate_guest_outage_level{cluster="a",id="qemu/100",node="pve1",kind="paused"}`: "9",
+		`quorate_guest_outage_level{cluster="a",id="qemu/101",node="pve1",kind="paused"}`: "9",
 	})...)
+	inputs = append(inputs, input{`quorate_guest_outage_disputed{cluster="a",instance="pve2",id="qemu/101",kind="paused"}`, "1 stale"})
 	withoutRules(t, inputs, columnTest(reportedOffTable(), 0, sample{`{id="qemu/100",node="pve1"}`, 9}))
-}
 
-func TestAGuestThatOneExporterExcusesIsNotDown(t *testing.T) {
-	inputs := append(withToken("pve1"), constant(map[string]string{
-		`quorate_guest_down{cluster="a",id="qemu/100"}`:                                 "0",
-		`quorate_guest_off_timestamp_seconds{cluster="a",id="qemu/100",cause="onboot"}`: "1",
-		`quorate_guest_down{cluster="a",id="qemu/101"}`:                                 "1",
-		`quorate_guest_excused{cluster="a",instance="pve2",id="qemu/101"}`:              "1",
-	})...)
-	withoutRules(t, inputs, wantTile(t, uidCluster, "Guests down", "a", 0))
+	withoutRules(t, append(inputs, haLevel(`id="qemu/101"`, "true", "0")...), wantTile(t, uidHA, "Worst guest", "a", 0))
+	withoutRules(t, append(inputs, haLevel(`id="qemu/100"`, "true", "0")...), wantTile(t, uidHA, "Worst guest", "a", 5))
 }
 
 func TestAnExporterThatIsTooOldGivesNoAllClearForGuests(t *testing.T) {
 	old := constant(map[string]string{
 		`up{cluster="a",instance="old"}`:                                                   "1",
 		`pve_cluster_quorum{cluster="a",instance="old"}`:                                   "1",
-		`quorate_guests_running{cluster="a",instance="old",node="pve2"}`:                   "1",
+		`quorate_guests_known{cluster="a",instance="old"}`:                                 "1",
 		`pve_guest_info{cluster="a",instance="old",id="qemu/100",node="pve2"}`:             "1",
 		`pve_up{cluster="a",instance="old",id="qemu/100"}`:                                 "1",
 		`pve_ha_requested_state{cluster="a",instance="old",id="qemu/100",state="started"}`: "1",
@@ -165,30 +176,20 @@ func TestAnExporterThatIsTooOldGivesNoAllClearForGuests(t *testing.T) {
 			wantTile(t, uidCluster, "HA guests", "a", unknown))
 	}
 
-	upgraded := append(old, input{`quorate_guests_known{cluster="a",instance="old"}`, "1"})
+	upgraded := append(old, input{`quorate_guests_overview{cluster="a",instance="old"}`, "3"},
+		input{`quorate_ha_guest_level{cluster="a",instance="old",id="qemu/100",witness="true"}`, "0"})
 	withoutRules(t, upgraded, wantTile(t, uidCluster, "Guests down", "a", 0), wantAllClear(reportedOffTable(), "All guests run"),
 		wantTile(t, uidCluster, "HA guests", "a", ok))
 }
 
 func TestAnHAGuestIsOKOnlyIfAnExporterWouldSeeItsFault(t *testing.T) {
-	// Each exporter lists vm:100 on pve1 and vm:200 on pve2. guestUp is the series pve_up of vm:200, or "" for none.
-	exporter := func(instance, up, guestUp string) []input {
-		of := func(labels string) string { return `{cluster="a",instance="` + instance + `"` + labels + `}` }
-		series := map[string]string{`up` + of(""): up, `pve_cluster_quorum` + of(""): "1", `quorate_guests_known` + of(""): "1"}
-		for id, node := range map[string]string{"qemu/100": "pve1", "qemu/200": "pve2"} {
-			series[`pve_guest_info`+of(`,id="`+id+`",node="`+node+`"`)] = "1"
-			series[`pve_ha_requested_state`+of(`,id="`+id+`",state="started"`)] = "1"
-		}
-		series[`pve_up`+of(`,id="qemu/100"`)] = "1"
-		if guestUp != "" {
-			series[`pve_up`+of(`,id="qemu/200"`)] = guestUp
-		}
-		if instance == "token" {
-			series[`quorate_remote_up`+of("")] = "1"
-		} else {
-			series[`quorate_guests_running`+of(`,node="`+instance+`"`)] = "1"
-		}
-		return constant(series)
+	// Each exporter lists vm:100 on pve1, and vm:200 with this level on pve2.
+	exporter := func(instance, up, level string) []input {
+		of := `instance="` + instance + `"`
+		witnessOf := func(node string) string { return strconv.FormatBool(instance == node || instance == "token") }
+		return slices.Concat(
+			[]input{{`up{cluster="a",` + of + `}`, up}, {`pve_cluster_quorum{cluster="a",` + of + `}`, "1"}},
+			haLevel(of+`,id="qemu/100"`, witnessOf("pve1"), "0"), haLevel(of+`,id="qemu/200"`, witnessOf("pve2"), level))
 	}
 	const ok, unknown, starting = 0, 1, 2
 
@@ -196,12 +197,12 @@ func TestAnHAGuestIsOKOnlyIfAnExporterWouldSeeItsFault(t *testing.T) {
 		inputs []input
 		want   float64
 	}{
-		"both exporters answer":          {append(exporter("pve1", "1", "1"), exporter("pve2", "1", "1")...), ok},
-		"that of one node is down":       {append(exporter("pve1", "1", "1"), exporter("pve2", "0", "1")...), unknown},
-		"one node has none":              {exporter("pve1", "1", "1"), unknown},
-		"another exporter knows a fault": {append(exporter("pve1", "1", "0"), exporter("pve2", "0", "1")...), starting},
-		"a token stands in":              {append(exporter("token", "1", "1"), exporter("pve2", "0", "1")...), ok},
-		"a token lacks one status":       {exporter("token", "1", ""), unknown},
+		"both exporters answer":          {append(exporter("pve1", "1", "0"), exporter("pve2", "1", "0")...), ok},
+		"that of one node is down":       {append(exporter("pve1", "1", "0"), exporter("pve2", "0", "0")...), unknown},
+		"one node has none":              {exporter("pve1", "1", "0"), unknown},
+		"another exporter knows a fault": {append(exporter("pve1", "1", "2"), exporter("pve2", "0", "0")...), starting},
+		"a token stands in":              {append(exporter("token", "1", "0"), exporter("pve2", "0", "0")...), ok},
+		"a token lacks one status":       {exporter("token", "1", "_"), unknown},
 	} {
 		t.Run(name, func(t *testing.T) { withoutRules(t, tt.inputs, wantTile(t, uidCluster, "HA guests", "a", tt.want)) })
 	}

@@ -44,37 +44,14 @@ const haNodes = `max by (cluster, node) (label_replace((
   or max_over_time(pve_ha_state{CLUSTER, state="maintenance"}[$__rate_interval]) > 0
 )` + quorumInStep + `, "node", "$1", "id", "node/(.+)"))`
 
-// haFaults has series for each HA guest that neither works nor is stopped. The highest value is its state, which haWords translates. HA's
-// own state is not enough: it stays "started" for minutes after the loss of a node, and for a guest that has crashed or is halted. Without
-// a master, HA has no node for a guest. guests has the label matchers, and read is current or highest.
-func haFaults(guests string, read func(selector string) string) string {
-	nodeInfo := `pve_ha_service_node_info{` + guests + `}`
-	return `
-  6 * (` + read(`pve_ha_state{`+guests+`, state="error"}`) + ` > 0)
-  or 5 * ` + read(`quorate_ha_failover_failed{`+guests+`}`) + `
-  or 3 * clamp_max(` + read(`quorate_ha_condition_seconds{`+guests+`, condition="lost"}`) + ` > 0, 1)
-  or 4 * (pve_ha_state{` + guests + `, state="freeze"} > 0)
-  or 2 * (pve_ha_state{` + guests + `, state=~"migrate|relocate"} > 0)
-  or (5 * ` + read(guestsWithActivity(pve.Faulted)) + ` or 2 + (pve_up{` + guests + `} == 0)
-    or 5 * (` + nodeInfo + ` and on (cluster, id) (` + haltedVMs + `))
-    or 3 * ((` + nodeInfo + ` or pve_guest_info{` + guests + `} unless on (cluster, instance) ` + nodeInfo + `)` + onOfflineNodes + `)
-  )` + ifHAShouldRun(guests) + `
-`
+// haPaused has the level "down" for each HA guest that a migration has left paused. One exporter alone cannot know that.
+func haPaused(guests string) string {
+	return `clamp_max(quorate_guest_outage_level{` + guests + `, kind="paused"}, 5) unless on (cluster, id) ` + pausedBefore + `
+    and on (cluster, id) pve_ha_requested_state{` + guests + `, state="started"} == 1`
 }
-
-// ifHAShouldRun keeps the guests that HA is asked to run.
-func ifHAShouldRun(guests string) string {
-	return ` and on (cluster, instance, id) pve_ha_requested_state{` + guests + `, state="started"} == 1`
-}
-
-// haRunning has 1 for each HA guest that runs. It is OK unless haFaults has it too.
-func haRunning(guests string) string { return `pve_up{` + guests + `} == 1` + ifHAShouldRun(guests) }
 
 // onOfflineNodes keeps the guests whose node is offline. HA itself notices the loss of its master only after two minutes.
 const onOfflineNodes = ` and on (cluster, instance, node) label_replace(pve_up{CLUSTER, id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`
-
-// haStopped has 1 for each HA guest that is stopped.
-func haStopped(guests string) string { return `(pve_ha_state{` + guests + `, state="stopped"} == 1)` }
 
 // haBarsVariable has the chosen HA guests if there are at most twenty. Otherwise it has at most twenty with a fault: first those that have
 // one now, and then those that were off for longest in the time range. For the past, it reads only metrics that exist around a fault. They
@@ -106,11 +83,10 @@ func haHistory() string {
   3 * last_over_time(pve_guest_info{` + guests + `, name!=""}[1h:1m] @ end()) or 2 * pve_guest_info{` + guests + `} @ end()
   or pve_guest_info{` + guests + `} @ start()))`
 
-	return `max by (cluster, id) ((` + haFaults(guests, highest) + `  or ` + haStopped(guests) + `
+	return `max by (cluster, id) ((` + highest(`quorate_ha_guest_level{`+guests+`}`) + `
+  or ` + haPaused(guests) + `
 )` + quorumInStep + `)
-* on (cluster, id) group_left (name) ` + names + `
-or 0 * ` + names + `
-and on (cluster, id) (` + haRunning(guests) + quorumInStep + `)`
+* on (cluster, id) group_left (name) ` + names
 }
 
 func haGuestTimeline() Panel {
@@ -123,17 +99,15 @@ func haGuestTimeline() Panel {
 func worstHAGuestTile(title string) Panel {
 	const about = "The worst state of all HA guests. A guest that was stopped on purpose counts as OK. " +
 		"unknown: a guest has no status, or the exporter of its node does not answer or is too old."
-	// No guest has the state "stopped" here, so its number is free.
-	const tooOld = `pve_ha_requested_state{CLUSTER, state="started"} == 1 unless on (cluster, instance) quorate_guests_known`
-	// Only the exporter of its node, or one with a token, reports that a guest is halted.
-	const unread = `pve_ha_requested_state{CLUSTER, state="started"} == 1 unless on (cluster, id) (
-    (pve_guest_info and on (cluster, node) (quorate_guests_running` + withQuorum + `)
-    or pve_guest_info and on (cluster, instance) quorate_remote_up) and on (cluster, instance, id) pve_up` + withQuorum + `)`
+	// A stopped guest counts as 0, so its number is free for those without a witness.
+	const levels = `quorate_ha_guest_level{CLUSTER}`
+	const unread = `pve_ha_requested_state{CLUSTER, state="started"} == 1
+    unless on (cluster, id) (quorate_ha_guest_level{witness="true"}` + withQuorum + `)`
 	words := haWords()
 	words[1] = Word{1, "unknown", purple, ""}
 
-	return tile(title, about, `max by (cluster) ((`+haFaults("CLUSTER", current)+`  or 0 * (`+haStopped("CLUSTER")+` or `+haRunning("CLUSTER")+`)
-  or `+tooOld+`
+	return tile(title, about, `max by (cluster) ((`+levels+` > 1 or 0 * `+levels+`
+  or `+haPaused("CLUSTER")+`
   or `+unread+`
 )`+withQuorum+`)`).words(words...).none("no HA data")
 }

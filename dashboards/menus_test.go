@@ -53,7 +53,7 @@ func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
 		inputs = append(inputs, guestInfo(labels+`,node="pve1"`, "1"), input{`pve_up{` + labels + `}`, g.up},
 			input{`quorate_guest_off_timestamp_seconds{cause="` + g.cause + `",` + labels + `}`, g.since})
 	}
-	inputs = append(inputs, input{`quorate_guest_down{cluster="a",id="qemu/101"}`, "1"})
+	inputs = append(inputs, input{`quorate_guest_outage_level{cluster="a",id="qemu/101",kind="down",own="true"}`, "4"})
 	onPVE1 := func(expr string) string {
 		return "max by (id, cause) (" + ofAll(strings.ReplaceAll(expr, "$node", "pve1")) + ")"
 	}

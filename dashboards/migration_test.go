@@ -107,15 +107,6 @@ func TestALongWaitForTheResumeIsAPauseUnlessTheVMWasPausedBefore(t *testing.T) {
 	}
 }
 
-func TestAnHAGuestThatStaysPausedAfterItsMigrationIsDown(t *testing.T) {
-	inputs := append(lostNode(),
-		input{`pve_up{cluster="a",id="qemu/100"}`, "1"},
-		input{`pve_ha_service_node_info{cluster="a",id="qemu/100",node="pve1"}`, "1"},
-		input{`pve_ha_requested_state{cluster="a",id="qemu/100",state="started"}`, "1"},
-		input{`quorate_guest_outage_info{cluster="a",id="qemu/100",state="paused_after_migration"}`, "1"})
-	withoutRules(t, inputs, wantTile(t, uidHA, "Worst guest", "a", 5))
-}
-
 func TestRunningMigrationsIncludeTheCopyOfDisks(t *testing.T) {
 	inputs := []input{
 		{`quorate_migration_start_timestamp_seconds{cluster="a",vmid="100",result="running"}`, "1"},

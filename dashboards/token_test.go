@@ -33,7 +33,7 @@ func TestRowsThatNeedThePackageAreCollapsedAndLast(t *testing.T) {
 // withToken returns an exporter with only a token and with quorum, which has read the tasks of these nodes.
 func withToken(nodes ...string) []input {
 	values := map[string]string{`up{cluster="a"}`: "1", `quorate_remote_up{cluster="a"}`: "1", `pve_cluster_quorum{cluster="a"}`: "1"}
-	values[`quorate_guests_known{cluster="a"}`] = "1"
+	values[`quorate_guests_overview{cluster="a"}`] = "3"
 	for _, node := range nodes {
 		values[`quorate_remote_node_up{cluster="a",node="`+node+`"}`] = "1"
 		values[`quorate_guest_tasks_running{cluster="a",kind="other",node="`+node+`"}`] = "0"

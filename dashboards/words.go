@@ -57,7 +57,7 @@ func checkWords() []Word {
 	return []Word{{0, "OK", green, ""}, {1, "warning", orange, "CephHealthWarning"}, {2, "error", red, "CephHealthError"}}
 }
 
-// haWords are the texts for the values of haFaults, haStopped and haRunning.
+// haWords are the texts for the values of quorate_ha_guest_level.
 func haWords() []Word {
 	return []Word{
 		{0, "OK", green, ""}, {1, "stopped", grey, ""}, {2, "starting/moving", blue, ""}, {3, "recovering", orange, "HAFailoverSlow"},
