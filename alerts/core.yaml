@@ -703,6 +703,52 @@ groups:
             First step: In the web interface, check that pvescheduler runs on the node of the guest (node > System).
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
 
+      # Proxmox Backup Server lacks the backup of a task that was OK, or most backups of a guest have disappeared at once.
+      # A second reading confirms that during the wait, and a person who deletes a guest can begin with its backups.
+      - alert: GuestBackupMissing
+        expr: |
+          max by (cluster, storage, id, name, tags, resource_pool) (last_over_time(quorate_alert_value{alert="GuestBackupMissing"}[90s])
+            or last_over_time(quorate_alert_value{alert="GuestBackupMissing"}[35m])
+            and on (cluster, id, storage) ALERTS{alertname="GuestBackupMissing", alertstate="firing"}) == 1
+        for: 15m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: Backups of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} are missing on {{ $labels.storage }}
+          description: >-
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" -}}
+            {{ with $labels.name }}{{ $guest = printf "%s (%s)" $guest . }}{{ end -}}
+            {{ with printf "quorate_guest_backups_lost{cluster=%q, id=%q, storage=%q}" $cluster $labels.id $labels.storage | query -}}
+            {{ first . | value }} backups of {{ $guest }} have disappeared from {{ $labels.storage }} at once, which was most of its history.
+            {{- else -}}
+            The last task that saved {{ $guest }} to {{ $labels.storage }} was OK, but its backup is not there.{{ end }}
+            {{- with printf "quorate_guest_backups_stored{cluster=%q, id=%q, storage=%q}" $cluster $labels.id $labels.storage | query }}
+            Backups left there: {{ first . | value }}
+            {{- with printf "round((time() - quorate_guest_backup_newest_timestamp_seconds{cluster=%q, id=%q, storage=%q}) / 3600)" $cluster $labels.id $labels.storage | query -}}
+            , the newest {{ first . | value }} h old{{ end }}.{{ end }}
+            First step: Back the guest up now, and check the prune jobs of the server and the namespace of the storage.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupMissing.md
+
+      # The newest backup of a guest on Proxmox Backup Server has failed its verification, or has a damaged manifest.
+      - alert: GuestBackupCorrupt
+        expr: |
+          max by (cluster, storage, id, name, tags, resource_pool) (last_over_time(quorate_alert_value{alert="GuestBackupCorrupt"}[90s])
+            or last_over_time(quorate_alert_value{alert="GuestBackupCorrupt"}[35m])
+            and on (cluster, id, storage) ALERTS{alertname="GuestBackupCorrupt", alertstate="firing"}) == 1
+        for: 15m
+        labels: {severity: warning, subject: backups}
+        annotations:
+          summary: The newest backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} on {{ $labels.storage }} is corrupt
+          description: >-
+            {{ $cluster := or $labels.cluster "" -}}
+            {{ $guest := $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" -}}
+            {{ with $labels.name }}{{ $guest = printf "%s (%s)" $guest . }}{{ end -}}
+            The newest backup of {{ $guest }} on {{ $labels.storage }} has failed its verification, or its manifest is damaged.
+            {{- with printf "round((time() - quorate_guest_backup_verified_timestamp_seconds{cluster=%q, id=%q, storage=%q}) / 3600)" $cluster $labels.id $labels.storage | query }}
+            The last verified one is {{ first . | value }} h old.{{ end }}
+            First step: Back the guest up now, and verify the new backup in the web interface of the server.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupCorrupt.md
+
       # An enabled replication job has failed twice in a row, or is more than an hour behind its schedule.
       # Proxmox VE tries again after 5, 10 and 15 minutes.
       - alert: ReplicationFailed
@@ -1070,6 +1116,7 @@ groups:
             {{ if eq $labels.source "alerts_file" }}The alerts file has a mistake
             {{- else if eq $labels.source "node_disks" }}The pools and disks of a node are not read
             {{- else if eq $labels.source "node_services" }}The services of a node are not read
+            {{- else if eq $labels.source "pbs" }}An exporter cannot read Proxmox Backup Server
             {{- else }}An exporter gets no data from {{ $labels.source }}{{ end }}
           description: >-
             {{ $cluster := or $labels.cluster "" -}}
@@ -1078,6 +1125,11 @@ groups:
             {{- with printf "quorate_alerts_file_mistake_line{cluster=%q} > 0" $cluster | query }} in line {{ . | first | value }}{{ end }},
             so the last good one stays in effect.
             First step: Open the exporter's status page or its log, which say what is wrong, and correct the file.
+            {{- else if eq $labels.source "pbs" -}}
+            The exporter cannot read the backups
+            {{- range $i, $s := printf "quorate_backup_storage_read{cluster=%q, reason!~'|pending|disabled'}" $cluster | query | sortByLabel "storage" -}}
+            {{ if $i }},{{ end }} on {{ $s.Labels.storage }} ({{ $s.Labels.reason }}){{ end }}, so it is unknown whether they exist.
+            First step: Run `quorate check` as root on the exporter's machine, or read the exporter's log.
             {{- else -}}
             {{ $failed := printf "quorate_source_node_failed{cluster=%q, source=%q}" $cluster $labels.source -}}
             {{ $down := printf "quorate_source_up{cluster=%q, source=%q} == 0" $cluster $labels.source -}}

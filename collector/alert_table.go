@@ -89,6 +89,8 @@ func alertInputs() []alertInput {
 		{alert: "StorageUnavailable", metric: storageUnavailable.Name, labels: "node storage"},
 		{alert: "BackupFailed", metric: "quorate_node_backup_failed", labels: "node"},
 		{alert: "GuestBackupOld", metric: guestBackupOverdue.Name, labels: "storage", ofGuest: true, keepsHealth: true},
+		{alert: "GuestBackupMissing", metric: backupMissing.Name, labels: "storage", ofGuest: true, keepsHealth: true},
+		{alert: "GuestBackupCorrupt", metric: backupCorrupt.Name, labels: "storage", ofGuest: true, keepsHealth: true},
 		{alert: "ReplicationFailed", metric: replicationFailed.Name, ofGuest: true, keepsHealth: true},
 
 		{alert: "NodeMemoryLow", metric: nodeMemoryUsed.Name, labels: "node", delaysEnd: true},

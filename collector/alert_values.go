@@ -50,6 +50,7 @@ type AlertScrape struct {
 	nodes       []string
 	spares      map[string]float64
 	readsNoNode bool                // ClusterUnreachable reports that
+	lacksPBS    bool                // no node can use the backup storages that are not read; StorageUnavailable reports that
 	failing     map[string][]string // by source: the nodes that keep it down, for an exporter that is not on a node
 }
 
@@ -62,6 +63,8 @@ func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners
 	a.nodes = slices.Collect(maps.Keys(f.By(corosyncMemberUp.Name, "node")))
 
 	a.readsNoNode = f.Is(remoteOutage.Name, 1)
+	unread, explained := f.unreadBackupStorages()
+	a.lacksPBS = unread == nil && explained != nil
 	a.failing = map[string][]string{}
 	for s := range f.Each(sourceNodeFailed.Name) {
 		a.failing[s.Label("source")] = append(a.failing[s.Label("source")], s.Label("node"))
@@ -199,10 +202,10 @@ func (a AlertScrape) excuses(alert string, s Series, o normal.Object, v float64)
 	return false
 }
 
-// excusesSource reports whether a source may be down: no node is read at all, or each node that keeps it down is excused. A mistake in the
+// excusesSource reports whether a source may be down: another alert reports the cause, or each node that keeps it down is excused. A mistake in the
 // alerts file has no excuse, because the user could not otherwise tell that a change has no effect.
 func (a AlertScrape) excusesSource(source string) bool {
-	if a.readsNoNode && source != normal.Source {
+	if a.readsNoNode && source != normal.Source || a.lacksPBS && source == "pbs" {
 		return true
 	}
 

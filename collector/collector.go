@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/source/pbs"
 )
 
 // A Collector adds the current metrics of its subject to m. It must return when ctx ends. If it cannot read something, it omits those
@@ -84,6 +85,9 @@ type Sources struct {
 	RebootPending  func(context.Context) (pending, known bool, err error) // read only if Updates is set
 	NodeTime       func() time.Time                                       // the time in the zone of this node; nil means that of Options.Now
 	FailedBackups  func() *watch.FailedBackups                            // returns nil while they are unknown
+
+	PBS          *pbs.Watch
+	BackupStarts watch.BackupStarts // for PBS; nil in a remote exporter, which has them from PVE
 
 	Normal func() normal.Settings // of the user's alerts file; nil means the defaults
 

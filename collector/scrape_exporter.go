@@ -62,6 +62,7 @@ type Exporter struct {
 	decisions   decisionLog
 
 	replicationFaults, backupFaults *recentFaults
+	missingBackups, corruptBackups  *recentFaults
 }
 
 // NewExporter returns an Exporter for the collectors in specs. It returns an error if src lacks the source of one of them.
@@ -90,6 +91,8 @@ func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
 	e.decisions.log = o.Log
 	e.replicationFaults = newRecentFaults(src.Open, faults.FailedReplication)
 	e.backupFaults = newRecentFaults(src.Open, faults.OverdueBackup)
+	e.missingBackups = newRecentFaults(src.Open, faults.MissingBackup)
+	e.corruptBackups = newRecentFaults(src.Open, faults.CorruptBackup)
 	for _, s := range specs {
 		if s.Scope == Cluster && o.Clusters == ScopeNone {
 			continue
@@ -316,6 +319,7 @@ func (s *Scrape) derived(f MetricSet, d demand) (m Metrics) {
 		m.addStorageFaults(state, s.metrics.silent)
 		s.addFailedReplications(&m, state)
 		s.addOverdueBackups(&m, state)
+		s.addStoredBackups(&m, state)
 		m.addHeadroom(state)
 		m.addGuestsNotBackedUp(withSpares)
 		e.guests.Store(new(s.faults.Guests))

@@ -39,6 +39,7 @@ func (f MetricSet) ClusterState(at time.Time) cluster.State {
 	r.IsExporterOpen = f.Is(exporterOpen.Name, 1)
 	r.FailedReplications = f.failedReplications()
 	r.OverdueBackups = f.overdueBackups()
+	r.Backups = f.backups(r.State)
 	return r.State
 }
 

@@ -104,12 +104,12 @@ func cephTrafficGraph() Panel {
 const unknownNodes = `-group by (cluster, node) (corosync_member_up{CLUSTER})`
 
 func oldestBackupsTable() Panel {
-	const about = "The age of the last good backup of each guest. none known: no node that has answered in the last day has the log of such a " +
-		"backup, or the exporter has just started. Quorate does not check that a backup still exists."
+	const about = "The age of the last backup task that saved each guest. none known: no node that has answered in the last day has the log of such a " +
+		"backup, or the exporter has just started. Stored backups, on the page of the guests, shows whether it still exists."
 	return table("Oldest backups", about, guestKeys(),
 		lastBackupColumn(allGuests),
 		Column{Expr: `group by (cluster, id) (` + allGuests + `)` + named},
-	).none("unknown").descending("Last backup").runbooks("GuestBackupOld", "BackupFailed")
+	).none("unknown").descending("Task OK").runbooks("GuestBackupOld", "BackupFailed")
 }
 
 func fullestStoragesTable() Panel {

@@ -11,11 +11,12 @@ const backupAge = `(time() - max by (cluster, id) (quorate:guest_backup_timestam
 
 // backupTable lists all guests, those without a recent good backup first.
 func backupTable() Panel {
-	const about = "The last good backup of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
-		"A stopped guest needs no new backup. Quorate does not check that a backup still exists."
+	const about = "The last backup task of each guest, the worst first. A guest is marked as soon as its alert is pending. " +
+		"A stopped guest needs no new backup. task OK does not show that the backup still exists."
 	const guests = `group by (cluster, id) (pve_guest_info{CLUSTER, template!="1"})`
 	// The factors are the numbers of the Words below, and the first branch that has the guest wins.
-	const states = `0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
+	const states = `-group by (cluster, id) (ALERTS{CLUSTER, alertname=~"GuestBackup(Missing|Corrupt)"})
+or 0 * group by (cluster, id) (quorate_guest_backup_failed{CLUSTER} > 0)
 or 1 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestNotBackedUp"})
 or 2 * group by (cluster, id) (ALERTS{CLUSTER, alertname="GuestBackupOld"})
 or 5 * group by (cluster, id) (quorate:guest_up{CLUSTER} == 0)
@@ -24,11 +25,12 @@ or 4 * group by (cluster, id) (` + rulegen.RecentBackups + `)`
 	return table("Backups, the worst first", about, guestKeys(),
 		Column{Title: "Backup", Expr: `(` + states + `
 or 3 * ` + guests + `) and ` + guests, Words: []Word{
+			{-1, "lost", orange, "GuestBackupMissing"},
 			{0, "failed", orange, "BackupFailed"},
 			{1, "no job", orange, "GuestNotBackedUp"},
 			{2, "too old", orange, "GuestBackupOld"},
 			{3, "unknown", purple, ""},
-			{4, "recent", green, ""},
+			{4, "task OK", green, ""},
 			{5, "stopped", grey, ""},
 		}},
 		ageColumn("Age", backupAge+` and `+guests+` or -`+guests),

@@ -93,8 +93,8 @@ or 0 * ` + movedGuests + ` + 2`,
 			Words: []Word{{-2, "unknown", grey, ""}, {-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,
 		},
-		ageColumn("Last backup", `0 * `+rows+` + on (cluster, id) group_left () `+backupAge+` or 0 * `+rows+` - 1`),
-	).none("no guest is reported, or the rules give no data").ascending("State").descending("Last backup").shows(WhileAlerting)
+		ageColumn("Task OK", `0 * `+rows+` + on (cluster, id) group_left () `+backupAge+` or 0 * `+rows+` - 1`),
+	).none("no guest is reported, or the rules give no data").ascending("State").descending("Task OK").shows(WhileAlerting)
 }
 
 func problemKeys() []Key {

@@ -41,6 +41,7 @@ func guestsAndNodes() Dashboard {
 				graph("Use of storages", "The used share of each storage, on the node where it is the highest."+aboutDefaultLine, "percentunit",
 					line(storageUse("$node"), "{{storage}}")).steps(storageSteps()...).atMostPoints(fewPoints).runbooks("StorageGrowth"),
 				withoutBackupTable().size(12, 8),
+				storedBackupsTable(),
 			}},
 			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
 				replicationTable(),
@@ -99,13 +100,12 @@ or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNo
 
 func guestTable() Panel {
 	const about = "All guests with their resource usage, those that are down first. " +
-		"Proxmox VE knows how full the root disk of a container is, but not the disk of a VM. Size: of that disk. Backup: the age of the last good one. " + aboutDownWords
+		"Proxmox VE knows how full the root disk of a container is, but not the disk of a VM. Size: of that disk. Task OK: the age of the last backup task that saved it. " + aboutDownWords
 	setting := func(expr string) string {
 		return `max by (cluster, id) (` + expr + ` and on (cluster, id) ` + chosenGuests + `)`
 	}
 	load := func(expr string) string { return `max by (cluster, id) (` + expr + ofOnlineGuests + `)` }
 	backup := lastBackupColumn(chosenGuests)
-	backup.Title = "Backup"
 
 	return table("Guests", about,
 		guestKeys(Key{Label: "node", Title: "Node", Link: uidGuests}, Key{Label: "cause", Title: "Why off", Texts: causeTexts}),
@@ -153,10 +153,10 @@ or 3 * group by (cluster, id) (` + guests + `)`
 // noBackup stands for the age of a backup that is not known. It is higher than each real age, so that these guests come first.
 const noBackup = 1_000_000_000
 
-// lastBackupColumn has the age of the last good backup of each guest in a selector of pve_guest_info. It keeps those of a lost node for a day.
+// lastBackupColumn has the age of the last task that saved each guest in a selector of pve_guest_info. It keeps those of a lost node for a day.
 func lastBackupColumn(guests string) Column {
 	return Column{
-		Title: "Last backup", Unit: "s", Words: []Word{{noBackup, "none known", purple, ""}}, Plain: true, whole: true,
+		Title: "Task OK", Unit: "s", Words: []Word{{noBackup, "none known", purple, ""}}, Plain: true, whole: true,
 		Expr: fmt.Sprintf(`(time() - max by (cluster, id) (last_over_time(quorate_guest_backup_timestamp_seconds[1d]))
   or %d * group by (cluster, id) (pve_guest_info))
 and on (cluster, id) %s`, noBackup, guests),

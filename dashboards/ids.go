@@ -263,6 +263,7 @@ func fixedIDs() map[string]map[uint32]panelName {
 			30: {rowKind, "Load"},
 			31: {rowKind, "Traffic of guests"},
 			32: {rowKind, "RAID and temperatures"},
+			33: {Table, "Stored backups"},
 		},
 		uidSelf: {
 			1:  {rowKind, "Current state"},

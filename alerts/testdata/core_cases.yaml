@@ -940,6 +940,21 @@ cases:
     lasts: 49m
     ends: 50m
 
+  - name: a backup is missing, and another is corrupt
+    remote: true
+    series:
+      - 1 pve_guest_info{id="qemu/100", name="mail", node="pve1"} = 1
+      - 1 pve_guest_info{id="lxc/101", name="dns", node="pve1"} = 1
+      - 1 quorate_guest_backup_missing{id="qemu/100", storage="pbs"} = 1
+      - 1 quorate_guest_backup_corrupt{id="lxc/101", storage="pbs"} = 1
+    fires:
+      GuestBackupMissing{id="qemu/100", name="mail", storage="pbs"}: 15m
+      GuestBackupCorrupt{id="lxc/101", name="dns", storage="pbs"}: 15m
+
+  - name: a guest is deleted some minutes after its backups
+    series:
+      - 1 quorate_guest_backup_missing{id="qemu/100", storage="pbs"} = 1x40 0x39 stale
+
   - name: a replication and a backup catch up, or are late only for a moment after a boot
     series:
       - 1 quorate_replication_failed{id="100-0"} = 1x100 0x39 stale

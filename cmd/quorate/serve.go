@@ -145,6 +145,8 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("pve.node", "Set the name of this node (default: the host name).").PlaceHolder("NAME").StringVar(&p.Node)
 	c.Flag("collector.pve.full-state-sets", "Export all series of pve_lock_state for each guest, as prometheus-pve-exporter does.").BoolVar(&p.FullSets)
 	c.Flag("pve.skip-smart", "With only a token, do not read the health and the wear of disks. That read wakes sleeping disks twice a day.").BoolVar(&p.SkipsSMART)
+	c.Flag("pbs.token-file", "Check the backups on Proxmox Backup Server with the tokens in this file. Each line has a server, as its storage names it, and USER@REALM!NAME=SECRET.").
+		Default(exporter.DefaultPBSTokenFile).IsSetByUser(&f.PBS.TokenGiven).StringVar(&f.PBS.TokenFile)
 	c.Flag("pve.dropin.config", "Serve /pve with this pve.yml of prometheus-pve-exporter. Its environment variables PVE_USER, PVE_PASSWORD and so on work too.").PlaceHolder("FILE").StringVar(&p.DropinConfig)
 	c.Flag("pve.dropin.target", "Allow HOST or HOST:PORT as target of /pve with the module default, or MODULE=HOST with another module. Repeat the flag to allow more targets (default: this machine).").PlaceHolder("HOST").StringsVar(&p.DropinTargets)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -62,9 +63,6 @@ func (s BackupState) IsBackedUp() bool {
 	return s == BackupVerified || s == BackupStored || s == BackupTaskOK
 }
 
-// IsFault reports whether a backup that was made cannot be restored.
-func (s BackupState) IsFault() bool { return s == BackupCorrupt || s == BackupMissing }
-
 // A Backup describes the backups of a guest on one storage. A time is zero if there is no such backup, or if it is unknown.
 type Backup struct {
 	Storage string // "" if the log of the task names none
@@ -78,6 +76,17 @@ type Backup struct {
 	Lost           int // the backups that have disappeared at once in the last day, if that was most of them
 }
 
+// Alert returns the alert for backups that were made and cannot be restored, or "".
+func (b Backup) Alert() Code {
+	switch {
+	case b.State == BackupCorrupt:
+		return GuestBackupCorrupt
+	case b.State == BackupMissing, b.Lost > 0:
+		return GuestBackupMissing
+	}
+	return ""
+}
+
 // At returns the time of the backup that the state is about, or zero.
 func (b Backup) At() time.Time {
 	switch b.State {
@@ -89,7 +98,7 @@ func (b Backup) At() time.Time {
 	return time.Time{}
 }
 
-// Sentence returns the state with its details, such as "verified, 3h 10m ago on pbs; 14 backups, the oldest 30d ago".
+// Sentence returns the state with its details, such as "verified, 3 h ago on pbs; 14 backups, the oldest 30 days ago".
 func (b Backup) Sentence(now time.Time) string {
 	ago := func(t time.Time) string { return human.RoundedDuration(max(now.Sub(t), time.Second)) + " ago" }
 
@@ -102,14 +111,12 @@ func (b Backup) Sentence(now time.Time) string {
 	}
 
 	parts := []string{text}
-	if b.State == BackupMissing || b.State == BackupUnknown {
-		if !b.Task.IsZero() {
-			parts = append(parts, "task OK "+ago(b.Task))
-		}
+	if !b.Task.IsZero() && (b.State == BackupMissing || b.State == BackupUnknown) {
+		parts = append(parts, "task OK "+ago(b.Task))
 	}
 	switch {
 	case b.State == BackupMissing && b.Count == 0:
-		parts = append(parts, "no backup is left")
+		parts = append(parts, "it has no backup of this guest")
 	case b.State == BackupMissing:
 		parts = append(parts, "the newest backup is from "+ago(b.Newest))
 	case b.State != BackupVerified && !b.Verified.IsZero():
@@ -122,6 +129,22 @@ func (b Backup) Sentence(now time.Time) string {
 		parts = append(parts, human.Count(b.Lost, "backup")+" removed at once")
 	}
 	return strings.Join(parts, "; ")
+}
+
+// CountBackups returns the number of backups in each state, the best first, such as "9 verified, 2 task OK".
+func CountBackups(all []Backup) string {
+	counts := map[BackupState]int{}
+	for _, b := range all {
+		counts[b.State]++
+	}
+
+	var parts []string
+	for _, state := range slices.Backward(BackupStates()) {
+		if counts[state] > 0 {
+			parts = append(parts, strconv.Itoa(counts[state])+" "+state.String())
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // A BackupFault is a guest whose backups on a storage are reported. It lasts while the server cannot be read.
@@ -137,6 +160,40 @@ type Backups struct {
 	Faults  []BackupFault
 	// Read has each storage of Proxmox Backup Server for which the exporter has a token: "" if it is read, and otherwise the reason.
 	Read map[string]string
+	// Unread has those whose read fails although nodes can use them.
+	Unread []string
+}
+
+// Add adds what the exporter of another node has read. The result of a server replaces that of a task.
+func (all *Backups) Add(other Backups) {
+	if all.ByGuest == nil {
+		all.ByGuest = map[pve.GuestID][]Backup{}
+		all.Read = map[string]string{}
+	}
+	for storage, reason := range other.Read {
+		if own, exists := all.Read[storage]; !exists || own != "" {
+			all.Read[storage] = reason
+		}
+	}
+
+	for id, added := range other.ByGuest {
+		own := all.ByGuest[id]
+		for _, b := range added {
+			i := slices.IndexFunc(own, func(known Backup) bool { return known.Storage == b.Storage })
+			if i < 0 {
+				own = append(own, b)
+				continue
+			}
+
+			task := slices.MaxFunc([]time.Time{own[i].Task, b.Task}, time.Time.Compare)
+			if b.State != BackupTaskOK && (own[i].State == BackupTaskOK || own[i].State == BackupUnknown) {
+				own[i] = b
+			}
+			own[i].Task = task
+		}
+		slices.SortFunc(own, func(a, b Backup) int { return cmp.Compare(a.Storage, b.Storage) })
+		all.ByGuest[id] = own
+	}
 }
 
 // sameRunWindow is the time within which the backups of a guest on several storages count as equally recent.
@@ -148,7 +205,7 @@ func (s State) BackupOf(g pve.Guest, lastTask time.Time) Backup {
 	all := s.Backups.ByGuest[g.ID()]
 	var latest time.Time
 	for _, b := range all {
-		if b.State.IsFault() || b.Lost > 0 {
+		if b.Alert() != "" {
 			return b
 		}
 		if b.At().After(latest) {
@@ -156,7 +213,8 @@ func (s State) BackupOf(g pve.Guest, lastTask time.Time) Backup {
 		}
 	}
 
-	isKnownTask := slices.ContainsFunc(all, func(b Backup) bool { return !b.Task.Before(lastTask) })
+	// If only an earlier guest has backups, lastTask can be one of that guest.
+	isKnownTask := slices.ContainsFunc(all, func(b Backup) bool { return !b.Task.Before(lastTask) || b.State == BackupOfPredecessor })
 	if lastTask.After(latest) && !isKnownTask {
 		all = append(slices.Clip(all), Backup{State: BackupTaskOK, Task: lastTask})
 		latest = lastTask
@@ -174,14 +232,8 @@ func (s State) BackupOf(g pve.Guest, lastTask time.Time) Backup {
 
 // BackupSeverity returns the colour of a backup of a guest. It is Warning only if the verdict has a risk for it.
 func (s State) BackupSeverity(g pve.Guest, b Backup) Severity {
-	if b.State.IsFault() || b.Lost > 0 {
-		code := GuestBackupMissing
-		if b.State == BackupCorrupt {
-			code = GuestBackupCorrupt
-		}
-		if NeedsBackup(g) && !s.ExcusesBackup(code, g, b.Storage) {
-			return Warning
-		}
+	if code := b.Alert(); code != "" && NeedsBackup(g) && !s.ExcusesBackup(code, g, b.Storage) {
+		return Warning
 	}
 
 	switch b.State {

@@ -78,6 +78,7 @@ const (
 	readAlerts                                    // alertsText
 	readPagerPassword                             // string, with which the status page reads the silences of this node's pager
 	readOfflineGuests                             // map[pve.GuestID]bool
+	readPBSTokens                                 // string, the tokens with which Quorate audits Proxmox Backup Server
 )
 
 // A machine describes what the root process has found on this machine. The web process opens its sources accordingly.
@@ -139,6 +140,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readNetworks:      handler("the configuration of the networks", f.networkFiles(m)),
 		readCeph:          handler("ceph.conf", f.cephAccess),
 		readToken:         handler("the API token", f.PVE.token),
+		readPBSTokens:     handler("the tokens of Proxmox Backup Server", f.PBS.tokenText),
 		readCA:            handler("the CA of Proxmox VE", f.PVE.trusted),
 		readDropin:        handler("the configuration of /pve", f.PVE.dropin),
 		readWeb:           handler("the web configuration", config.read),

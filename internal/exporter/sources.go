@@ -38,13 +38,14 @@ type Config struct {
 		DirGiven bool
 	}
 	PVE PVEConfig
+	PBS PBSConfig
 	// StateDir stores the faults, the failed backups, the list of disks and the reason for the last boot. With "", a restart loses them.
 	StateDir string
 	// AlertsFile says what is normal in the cluster. With "", that is the file in /etc/pve on a node, and else alerts.yaml beside FlagsFile.
 	AlertsFile string
 	FlagsFile  string // the first @FILE of the command line, or ""
 	// SkipsNodeFacts is for a process beside the exporter. It sends no request that can block a worker of pvedaemon, because the exporter
-	// may have blocked two already.
+	// may have blocked two already. It reads no backups either.
 	SkipsNodeFacts bool
 }
 
@@ -168,6 +169,9 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	readsCluster := s.Corosync != nil || s.PVE != nil
 	if on("faults") && readsCluster {
 		f.openFaults(s, kept, root, log.With("component", "faults"))
+	}
+	if on("faults") && s.PVE != nil && !f.SkipsNodeFacts {
+		return s, f.openPBS(ctx, s, root, log.With("component", "pbs"))
 	}
 	return s, nil
 }

@@ -50,7 +50,7 @@ func Of(s cluster.State) Health {
 	}
 
 	risks := slices.Concat(endRisks(s), forecast.FailoverRisks(s, losses), ownRisks(s), forecast.RebuildRisks(s), forecast.SharedHostRisks(s),
-		remoteRisks(s), replicationRisks(s), overdueBackupRisks(s), headroomRisks(s))
+		remoteRisks(s), replicationRisks(s), overdueBackupRisks(s), storedBackupRisks(s), headroomRisks(s))
 	markAccepted(s, risks)
 	v.Risks = append(v.Risks, withoutExcused(s, risks)...)
 

@@ -28,7 +28,8 @@ type backups struct {
 	alerts      []cluster.Alert
 	unsaved     map[int]bool // the guests of the warning GuestNotBackedUp in the verdict, by VMID
 
-	withoutJob, failed, lastBackup     map[string]float64            // by guest ID, such as qemu/100; lastBackup is a Unix time
+	newest                             map[int]cluster.Backup        // by VMID
+	withoutJob, failed                 map[string]float64            // by guest ID, such as qemu/100
 	overdue, recent, withoutEnabledJob map[string]float64            // by guest ID; see history.Latest
 	replicas                           map[int][]history.Replication // by VMID
 }
@@ -43,7 +44,7 @@ func newBackups(f collector.MetricSet, s cluster.State, guests []verdict.GuestCo
 		allReplicas:       latest.Replication != nil || hasReplicasFromAPI,
 		withoutJob:        f.By(metricname.PVENotBackedUpInfo, "id"),
 		failed:            f.By(metricname.GuestBackupFailed, "id"),
-		lastBackup:        ownBackups(f, s),
+		newest:            make(map[int]cluster.Backup, len(guests)),
 		overdue:           map[string]float64{},
 		unsaved:           map[int]bool{},
 		recent:            latest.BackupRecent,
@@ -61,8 +62,12 @@ func newBackups(f collector.MetricSet, s cluster.State, guests []verdict.GuestCo
 	for _, g := range unsaved {
 		b.unsaved[g.VMID] = true
 	}
-	for id, at := range latest.Backup {
-		b.lastBackup[id] = max(b.lastBackup[id], at)
+	for _, g := range guests {
+		var lastTask time.Time
+		if at, isKnown := latest.Backup[g.ID().Label()]; isKnown {
+			lastTask = time.Unix(int64(at), 0)
+		}
+		b.newest[g.VMID] = s.BackupOf(g.Guest, lastTask)
 	}
 	for m, failed := range f.Each(metricname.NodeBackupFailed) {
 		if failed == 1 {
@@ -79,21 +84,6 @@ func newBackups(f collector.MetricSet, s cluster.State, guests []verdict.GuestCo
 		}
 	}
 	return b
-}
-
-// ownBackups returns the Unix time of the last backup of each guest that this exporter watches. It ignores a backup that is older than the
-// guest, because that backup belongs to an earlier guest with the same ID.
-func ownBackups(f collector.MetricSet, s cluster.State) map[string]float64 {
-	saved := f.By(metricname.GuestBackupTimestamp, "id")
-	replaced := f.By(metricname.GuestReplacedTimestamp, "id")
-	created := f.By(metricname.GuestCreatedTimestamp, "id")
-	own := map[string]float64{}
-	for _, g := range s.Guests {
-		if id := g.ID().Label(); s.Watches(g.Node) && saved[id] > max(replaced[id], created[id]) {
-			own[id] = saved[id]
-		}
-	}
-	return own
 }
 
 // replicasByGuest returns the replication jobs by VMID. If both this node and the pager have a job, this node's values are used, because
@@ -142,22 +132,22 @@ func (b backups) replicationTile() verdict.Tile {
 func (b backups) table() table {
 	t := table{
 		Title:   "Backups",
-		Columns: []string{"Guest", "Node", "Backup job", "Last backup task", "Replication"},
+		Columns: []string{"Guest", "Node", "Backup job", "Last backup", "Replication"},
 		Filters: []string{"Node", "Backup job"},
 	}
 	if len(b.guests) == 0 {
 		return t
 	}
 
-	t.Note = "The times are from the task logs. Quorate does not check that a backup still exists."
+	t.Note = b.state.BackupNote()
 	switch {
 	case b.loading:
-		t.Note = "The backup tasks and replication jobs of other nodes are loading."
+		t.Note += " The backup tasks and replication jobs of other nodes are loading."
 	case b.state.Remote: // it reads the tasks and jobs of all nodes itself
 	case !b.allTasks && !b.allReplicas:
-		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
+		t.Note += " Only the backup tasks and replication jobs of this node were read. Those of other nodes need a Prometheus: " + prometheusAdvice
 	case !b.allTasks:
-		t.Note = "A query to Prometheus failed, so backup tasks of other nodes can be missing."
+		t.Note += " A query to Prometheus failed, so backup tasks of other nodes can be missing."
 	case !b.allReplicas:
 		t.Note += " A query to Prometheus failed, so the replication jobs of other nodes are missing."
 	}
@@ -209,11 +199,19 @@ func (b backups) job(g verdict.GuestCondition) cell {
 	return plain("yes")
 }
 
-// lastGood returns the age of the last backup task that saved a guest. It is a warning if the guest should have a newer backup.
+// lastGood returns what is known about the newest backup of a guest, with its age. It is a warning if the guest should have a better one.
 func (b backups) lastGood(g verdict.GuestCondition) cell {
+	newest := b.newest[g.VMID]
 	c := notKnown()
-	if at, known := b.lastBackup[g.ID().Label()]; known {
-		c = ago(at, b.state.At)
+	if at := newest.At(); !at.IsZero() {
+		c = ago(float64(at.Unix()), b.state.At)
+		c.Text = newest.State.String() + ", " + c.Text
+	} else if newest.State != cluster.BackupNotSeen {
+		c = plain(newest.State.String())
+	}
+
+	if severity := b.state.BackupSeverity(g.Guest, newest); severity == cluster.Warning || severity == cluster.Unknown {
+		c.Severity = severity
 	}
 	if b.failed[g.ID().Label()] > 0 || b.isOld(g) {
 		c.Severity = cluster.Warning
@@ -221,14 +219,19 @@ func (b backups) lastGood(g verdict.GuestCondition) cell {
 	return c
 }
 
+// lastTask is lastGood with the reason for a warning.
 func (b backups) lastTask(g verdict.GuestCondition) cell {
 	c := b.lastGood(g)
-	switch {
+	switch newest := b.newest[g.VMID]; {
+	case newest.Lost > 0:
+		c.Note = human.Count(newest.Lost, "backup") + " removed at once"
 	case b.failed[g.ID().Label()] > 0:
-		c.Note = "last success: " + c.Text
+		c.Note = "before: " + c.Text
 		c.Text = "failed"
 	case b.isOld(g):
 		c.Note = "too old"
+	case newest.Count > 0:
+		c.Note = strconv.Itoa(newest.Count) + " on " + newest.Storage
 	}
 	return c
 }

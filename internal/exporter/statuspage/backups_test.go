@@ -24,7 +24,7 @@ func TestTheTableOfBackupsHasOtherNodesOnlyFromThePager(t *testing.T) {
 	facts := told(t, with(sample{nodes: 3, guests: 3}.metrics(), `pve_not_backed_up_info{id="qemu/102"} 1`,
 		`quorate_guest_backup_timestamp_seconds{id="qemu/100"} 6400`, `pve_replication_info{id="100-0",target="node/pve2"} 1`,
 		`pve_replication_last_sync_timestamp_seconds{id="100-0"} 9700`, `pve_replication_failed_syncs{id="100-0"} 2`))
-	const own = "vm:100 (gateway1)|pve1|yes|1h 0m ago|to pve2: 2 failed runs, synced 5m 0s ago"
+	const own = "vm:100 (gateway1)|pve1|yes|task OK, 1h 0m ago|to pve2: 2 failed runs, synced 5m 0s ago"
 	for _, c := range []struct {
 		latest history.Latest
 		want   []string
@@ -34,7 +34,7 @@ func TestTheTableOfBackupsHasOtherNodesOnlyFromThePager(t *testing.T) {
 			Backup:       map[string]float64{"qemu/100": 6400, "qemu/101": 2800},
 			BackupFailed: map[string]float64{"qemu/101": 1},
 			Replication:  map[string]history.Replication{"100-0": {Target: "pve2"}, "101-0": {Target: "pve3"}},
-		}, []string{own, "vm:101 (web1)|pve2|yes|failed last success: 2h 0m ago|to pve3: no known sync", "vm:102 (db1)|pve3|none|unknown|"}},
+		}, []string{own, "vm:101 (web1)|pve2|yes|failed before: task OK, 2h 0m ago|to pve3: no known sync", "vm:102 (db1)|pve3|none|unknown|"}},
 	} {
 		v := viewOf(facts, time.Unix(10000, 0), remembered{latest: c.latest})
 		if d := cmp.Diff(c.want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
@@ -68,7 +68,7 @@ func TestTheRowOfAGuestAgreesWithItsAlerts(t *testing.T) {
 		latest: history.Latest{Backup: map[string]float64{}, Replication: map[string]history.Replication{"101-0": {Target: "pve3", Synced: 2800}}},
 	})
 	want := []string{
-		"vm:100 (gateway1)|pve1|none|1h 0m ago|",
+		"vm:100 (gateway1)|pve1|none|task OK, 1h 0m ago|",
 		"vm:101 (web1)|pve2|yes|unknown|to pve3: synced 2h 0m ago; alert ReplicationFailed",
 		"vm:102 (db1)|pve3|yes|unknown|alert ReplicationFailed",
 	}

@@ -132,9 +132,9 @@ func TestALostNodeListsItsGuestsWithTheirLastBackup(t *testing.T) {
 	}
 	want := []string{
 		"vm:105 (wiki1)|node is offline||info unknown",
-		"vm:102 (db1)|node is offline|| 8h 58m ago",
-		"vm:103 (mail1)|running|pve1|warning 1d 9h ago",
-		"vm:100 (gateway1)|running|pve1| 9h 0m ago",
+		"vm:102 (db1)|node is offline|| task OK, 8h 58m ago",
+		"vm:103 (mail1)|running|pve1|warning task OK, 1d 9h ago",
+		"vm:100 (gateway1)|running|pve1| task OK, 9h 0m ago",
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)

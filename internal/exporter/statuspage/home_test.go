@@ -227,7 +227,7 @@ func TestTablesOfThePage(t *testing.T) {
 		"Guest|Type|Node|State|CPU|Memory|HA",
 		"vm:100 (db)|VM|pve3|node is offline|||started", "ct:101 (dns)|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB|",
 		"Storage|Node|State|Full in", "nas|all|not available|9d 0h",
-		"Guest|Node|Backup job|Last backup task", "vm:100 (db)|pve3|yes|unknown", "ct:101 (dns)|pve1|yes|5h 0m ago",
+		"Guest|Node|Backup job|Last backup", "vm:100 (db)|pve3|yes|unknown", "ct:101 (dns)|pve1|yes|task OK, 5h 0m ago",
 		"If this fails|Stay off|Uncertain|Restarted by HA|Outcome", "pve1|1|0|0|the cluster does NOT survive", "pve2|0|0|0|the cluster does NOT survive",
 		"", // no alerts
 		"", // no events

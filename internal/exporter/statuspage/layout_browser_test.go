@@ -100,7 +100,7 @@ func (b *browser) checkTabs(name, tabs string, draws bool) {
 
 func TestBrowserLayoutOfAMorning(t *testing.T) {
 	b := newBrowser(t)
-	answers := []string{"vm:101 (web1)", "too old; last good one 3d 9h ago", "backups: full in 9 days", "reboot pending", "14 updates", "pve2 lost contact with the cluster"}
+	answers := []string{"vm:101 (web1)", "too old; last backup: task OK, 3d 9h ago", "backups: full in 9 days", "reboot pending", "14 updates", "pve2 lost contact with the cluster"}
 	for name, c := range map[string]struct {
 		sample
 		want []string // on the first screen of a laptop, and without faults also of a phone

@@ -1,7 +1,6 @@
 package statuspage
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 // The reasons why a guest has no recent good backup.
 const (
+	backupBroken = "broken" // missing or corrupt; the line has its own words
 	backupFailed = "failed"
 	backupTooOld = "too old"
 	noBackupJob  = "no backup job"
@@ -31,7 +31,8 @@ func (b backups) card() card {
 	var recent []verdict.GuestCondition // guests with a recent backup
 	faults := map[string]int{}          // the number of guests with each fault
 	for _, g := range b.worstFirst() {
-		at, isKnown := b.lastBackup[g.ID().Label()]
+		newest := b.newest[g.VMID]
+		isKnown := newest.State.IsBackedUp()
 		fault := b.fault(g)
 		faults[fault]++
 
@@ -41,21 +42,25 @@ func (b backups) card() card {
 		}
 
 		switch {
+		case fault == backupBroken:
+			c.add(severity, g.Guest.String(), newest.Sentence(b.state.At))
 		case fault != "" && isKnown:
-			c.add(severity, g.Guest.String(), fault+"; last good one "+ago(at, b.state.At).Text)
+			c.add(severity, g.Guest.String(), fault+"; last backup: "+b.lastGood(g).Text)
 		case fault != "":
 			c.add(severity, g.Guest.String(), fault)
+		case newest.State == cluster.BackupUnknown:
+			undecided = append(undecided, verdict.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: newest.Sentence(b.state.At)})
 		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
 		case !b.hasJob(g) && cluster.HasNoBackupTag(g.Guest):
 		case !b.agesJudged: // the note gives the reason for all guests
 		case g.IsOff():
-			stopped = append(stopped, verdict.Line{Severity: cluster.Info, Name: g.Guest.String(), Text: "stopped, and no backup known"})
+			stopped = append(stopped, verdict.Line{Severity: cluster.Info, Name: g.Guest.String(), Text: "stopped, and " + withoutBackup(newest)})
 		case !isKnown:
-			c.add(cluster.Warning, g.Guest.String(), "no backup known")
+			c.add(cluster.Warning, g.Guest.String(), withoutBackup(newest))
 		case b.recent[g.ID().Label()] > 0:
 			recent = append(recent, g)
 		default:
-			text := "last good one " + ago(at, b.state.At).Text + "; unknown if a newer one is due"
+			text := b.lastGood(g).Text + "; unknown if a newer one is due"
 			undecided = append(undecided, verdict.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: text})
 		}
 	}
@@ -105,13 +110,31 @@ func (b backups) cardNote(recent []verdict.GuestCondition) string {
 		return ""
 	}
 	oldest := recent[0]
-	return "Recent backups: " + human.Count(len(recent), "guest") + ", the oldest " + b.lastGood(oldest).Text + ", of " + oldest.Guest.String() + "."
+	age := ago(float64(b.newest[oldest.VMID].At().Unix()), b.state.At)
+	return "Recent backups: " + b.count(recent) + "; the oldest " + age.Text + ", of " + oldest.Guest.String() + "."
+}
+
+// count returns how many of the guests have a backup in each state.
+func (b backups) count(guests []verdict.GuestCondition) string {
+	all := make([]cluster.Backup, len(guests))
+	for i, g := range guests {
+		all[i] = b.newest[g.VMID]
+	}
+	return cluster.CountBackups(all)
+}
+
+// withoutBackup describes a guest that has no good backup.
+func withoutBackup(newest cluster.Backup) string {
+	if newest.State == cluster.BackupNotSeen {
+		return "no backup known"
+	}
+	return "backups on " + newest.Storage + ": " + newest.State.String()
 }
 
 // worstFirst orders the guests by their faults, and then by their last backups. Guests without a job are last: they are
 // the same each morning, and must not push a failure of last night off the card.
 func (b backups) worstFirst() []verdict.GuestCondition {
-	order := []string{backupFailed, backupTooOld, "", noBackupJob}
+	order := []string{backupBroken, backupFailed, backupTooOld, "", noBackupJob}
 	rank := map[int]int{} // by VMID
 	for _, g := range b.guests {
 		rank[g.VMID] = slices.Index(order, b.fault(g))
@@ -125,13 +148,15 @@ func (b backups) worstFirst() []verdict.GuestCondition {
 // oldestFirst returns the guests in the order of their last backups. Those without a known backup are first.
 func (b backups) oldestFirst() []verdict.GuestCondition {
 	return slices.SortedStableFunc(slices.Values(b.guests), func(x, y verdict.GuestCondition) int {
-		return cmp.Compare(b.lastBackup[x.ID().Label()], b.lastBackup[y.ID().Label()])
+		return b.newest[x.VMID].At().Compare(b.newest[y.VMID].At())
 	})
 }
 
 // fault returns why a guest has no recent good backup, or "" if no fault is known.
 func (b backups) fault(g verdict.GuestCondition) string {
 	switch {
+	case b.state.BackupSeverity(g.Guest, b.newest[g.VMID]) == cluster.Warning:
+		return backupBroken
 	case b.failed[g.ID().Label()] > 0:
 		return backupFailed
 	case g.IsOff():

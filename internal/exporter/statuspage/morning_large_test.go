@@ -30,12 +30,12 @@ func neglectedMorning(t *testing.T, now time.Time) view {
 
 func TestGuestsWithoutAJobDoNotHideAFailedBackup(t *testing.T) {
 	const want = `[warning] 42 guests
-[warning] vm:103 (mail1): failed; last good one 1d 9h ago
-[warning] vm:101 (web1): too old; last good one 3d 9h ago
-[warning] vm:136 (web6): too old; last good one 3d 9h ago
-[warning] vm:171 (web11): too old; last good one 3d 9h ago
+[warning] vm:103 (mail1): failed; last backup: task OK, 1d 9h ago
+[warning] vm:101 (web1): too old; last backup: task OK, 3d 9h ago
+[warning] vm:136 (web6): too old; last backup: task OK, 3d 9h ago
+[warning] vm:171 (web11): too old; last backup: task OK, 3d 9h ago
 and 38 more
-No backup job: 35 running guests. Recent backups: 71 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`
+No backup job: 35 running guests. Recent backups: 71 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`
 	if d := cmp.Diff(want, textOfCard(neglectedMorning(t, sevenOClock()).Cards[ofBackups])); d != "" {
 		t.Error(d)
 	}

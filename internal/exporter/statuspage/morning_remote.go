@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -27,19 +28,21 @@ func remoteCards(s cluster.State, saved backups, space card) []card {
 // has no lines if no backup is known.
 func (b backups) oldestCard() card {
 	c := card{Title: "Oldest backups", Tab: "backups", Severity: cluster.Info}
-	if len(b.lastBackup) == 0 {
+	isSeen := func(g verdict.GuestCondition) bool { return b.newest[g.VMID].State != cluster.BackupNotSeen }
+	if !slices.ContainsFunc(b.guests, isSeen) {
 		return c
 	}
+	c.Note = "All guests: " + b.count(b.guests) + "."
 
 	without := 0
 	for _, g := range b.oldestFirst() {
-		switch _, isKnown := b.lastBackup[g.ID().Label()]; {
+		switch newest := b.newest[g.VMID]; {
 		case g.IsOff():
-		case isKnown:
+		case newest.State.IsBackedUp():
 			c.add(cluster.Info, g.Guest.String(), b.lastGood(g).Text)
 		default:
 			without++
-			c.add(cluster.Info, g.Guest.String(), "no backup known")
+			c.add(cluster.Info, g.Guest.String(), withoutBackup(newest))
 		}
 	}
 

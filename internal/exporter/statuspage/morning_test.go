@@ -70,7 +70,7 @@ func TestTheCardOfBackupsNamesTheGuestsWithoutARecentOne(t *testing.T) {
 	checkCard(t, ofBackups, map[string]cardCase{
 		"all are recent, and a stopped guest needs none": {metrics: []string{`pve_not_backed_up_info{id="qemu/110"} 1`}, want: `
 [ok] none
-Recent backups: 11 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+Recent backups: 11 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"each kind of fault": {
 			metrics: []string{`pve_not_backed_up_info{id="qemu/102"} 1`},
 			change: func(known *remembered) {
@@ -83,16 +83,16 @@ Recent backups: 11 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
 			},
 			want: `
 [warning] 5 guests
-[warning] vm:101 (web1): failed; last good one 8h 59m ago
-[warning] vm:105 (wiki1): too old; last good one 3d 8h ago
+[warning] vm:101 (web1): failed; last backup: task OK, 8h 59m ago
+[warning] vm:105 (wiki1): too old; last backup: task OK, 3d 8h ago
 [warning] vm:102 (db1): no backup job
-[warning] vm:103 (mail1): no backup job; last good one 8h 57m ago
+[warning] vm:103 (mail1): no backup job; last backup: task OK, 8h 57m ago
 and 1 more
-No backup job: 3 running guests. Recent backups: 6 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+No backup job: 3 running guests. Recent backups: 6 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"no backup of a guest is known": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/101") }, want: `
 [warning] 1 guest
 [warning] vm:101 (web1): no backup known
-Recent backups: 10 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+Recent backups: 10 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"the rules cannot judge an old backup": {
 			change: func(known *remembered) {
 				known.latest.Backup["qemu/101"] -= 20 * 86400
@@ -100,15 +100,15 @@ Recent backups: 10 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
 			},
 			want: `
 [unknown] unknown for 1 guest
-[unknown] vm:101 (web1): last good one 20d 8h ago; unknown if a newer one is due
-Recent backups: 10 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+[unknown] vm:101 (web1): task OK, 20d 8h ago; unknown if a newer one is due
+Recent backups: 10 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"a stopped guest has no backup": {change: func(known *remembered) { delete(known.latest.Backup, "qemu/110") }, want: `
 1 guest
 vm:110 (mail2): stopped, and no backup known
-Recent backups: 11 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+Recent backups: 11 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"the guests of a lost node have recent backups": {metrics: []string{`corosync_member_up{node="pve2"} 0`}, want: `
 [ok] none
-Recent backups: 11 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+Recent backups: 11 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"a guest of a lost node has an older backup": {
 			metrics: []string{`corosync_member_up{node="pve2"} 0`},
 			change: func(known *remembered) {
@@ -118,21 +118,21 @@ Recent backups: 11 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
 			},
 			want: `
 [warning] at least 1 guest
-[warning] vm:103 (mail1): failed; last good one 8h 57m ago
-[unknown] vm:101 (web1): last good one 3d 8h ago; unknown if a newer one is due
-Recent backups: 9 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+[warning] vm:103 (mail1): failed; last backup: task OK, 8h 57m ago
+[unknown] vm:101 (web1): task OK, 3d 8h ago; unknown if a newer one is due
+Recent backups: 9 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"a failed task names no guest": {change: withAlert(cluster.Alert{Code: cluster.BackupFailed, Node: "pve2"}), want: `
 [warning] unknown
 [warning] pve2: a backup task failed
-Recent backups: 11 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+Recent backups: 11 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"a failed task names no guest, and a guest has no job": {
 			metrics: []string{`pve_not_backed_up_info{id="qemu/102"} 1`},
 			change:  withAlert(cluster.Alert{Code: cluster.BackupFailed, Node: "pve2"}),
 			want: `
 [warning] at least 1 guest
 [warning] pve2: a backup task failed
-[warning] vm:102 (db1): no backup job; last good one 8h 58m ago
-Recent backups: 10 guests, the oldest 9h 0m ago, of vm:100 (gateway1).`},
+[warning] vm:102 (db1): no backup job; last backup: task OK, 8h 58m ago
+Recent backups: 10 task OK; the oldest 9h 0m ago, of vm:100 (gateway1).`},
 		"no pager": {change: withoutPager, want: `
 [unknown] unknown
 Old backups, and those of other nodes, need a working Prometheus: ` + wantAdvice},

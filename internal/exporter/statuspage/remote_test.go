@@ -75,11 +75,13 @@ func TestWithATokenEachCardHasData(t *testing.T) {
 		"no quorum":          {changes: []string{`pve_cluster_quorum 0`, savedAt(100, 96400)}},
 		"all guests are saved": {
 			changes: []string{savedAt(100, 96400), savedAt(101, 89200), savedAt(102, 92800)},
-			want:    []string{"Oldest backups: 3h 0m ago | vm:101 (web1) 3h 0m ago | vm:102 (db1) 2h 0m ago | vm:100 (gateway1) 1h 0m ago", storage},
+			want: []string{"Oldest backups: task OK, 3h 0m ago | vm:101 (web1) task OK, 3h 0m ago | vm:102 (db1) task OK, 2h 0m ago | vm:100 (gateway1) task OK, 1h 0m ago" +
+				"All guests: 3 task OK.", storage},
 		},
 		"one has no backup, and one is stopped": {
 			changes: []string{savedAt(100, 96400), `pve_up{id="qemu/102"} 0`},
-			want:    []string{"Oldest backups: unknown for 1 guest | vm:101 (web1) no backup known | vm:100 (gateway1) 1h 0m ago", storage},
+			want: []string{"Oldest backups: unknown for 1 guest | vm:101 (web1) no backup known | vm:100 (gateway1) task OK, 1h 0m ago" +
+				"All guests: 1 task OK, 2 none known.", storage},
 		},
 		"one has no job": {
 			changes: []string{savedAt(100, 96400), `pve_not_backed_up_info{id="qemu/101"} 1`},
@@ -116,8 +118,8 @@ func TestWithATokenTheTableOfBackupsHasAllNodes(t *testing.T) {
 	v := remoteView(t, savedAt(100, 96400), savedAt(101, 92800), `pve_replication_info{id="101-0",target="node/pve3"} 1`,
 		`pve_replication_last_sync_timestamp_seconds{id="101-0"} 99700`, `quorate_source_up{source="replication"} 1`)
 	want := []string{
-		"vm:100 (gateway1)|pve1|yes|1h 0m ago|",
-		"vm:101 (web1)|pve2|yes|2h 0m ago|to pve3: synced 5m 0s ago",
+		"vm:100 (gateway1)|pve1|yes|task OK, 1h 0m ago|",
+		"vm:101 (web1)|pve2|yes|task OK, 2h 0m ago|to pve3: synced 5m 0s ago",
 		"vm:102 (db1)|pve3|yes|unknown|",
 	}
 	if d := cmp.Diff(want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {

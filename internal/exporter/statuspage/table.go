@@ -56,7 +56,7 @@ func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters,
 // SortsDown reports whether the first click on a column puts its largest values first, because those are the ones that people look for.
 func (table) SortsDown(column string) bool {
 	return slices.Contains([]string{
-		"CPU", "Memory", "Disk", "Root disk", "Used", "Temperature", "Wear", "Updates", "Running guests", "Last backup task", "For", "Duration",
+		"CPU", "Memory", "Disk", "Root disk", "Used", "Temperature", "Wear", "Updates", "Running guests", "Last backup", "For", "Duration",
 		"Stay off", "Uncertain", "Restarted by HA",
 	}, column)
 }

@@ -41,6 +41,7 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		GuestStorageLost HAFailoverFailed HAManagerDead HAMigrationFailed NodeDown NodeNotBack NodeRebootedUnexpectedly NodeStatusUnknown
 		QuorateExporterOpen QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
+		GuestBackupCorrupt GuestBackupMissing
 		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded
 		CephNoActiveMgr CephObjectsUnfound CephOSDFlapping CephPoolFull ContainerDiskFull ThinPoolMetadataFull ZFSPoolUnavailable`) {
 		add(coverage{alert: code}, code)

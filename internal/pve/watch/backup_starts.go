@@ -115,6 +115,7 @@ func (b *NodeBackupStarts) readNode(ctx context.Context, node string, replaced m
 	for _, t := range tasks {
 		next = later(next, t.Start)
 	}
+	next = earlier(next, time.Now().Add(-time.Hour)) // a task from a clock that was wrong must not hide the later ones
 
 	listed := map[string]bool{}
 	logs := 0

@@ -27,7 +27,7 @@ func TestDashboardsWithAToken(t *testing.T) {
 			"cluster: State and load of nodes": "CPU pve1 = +; …Guests pve1 = +; …Memory pve1 = +; …State pve3 = online (green)",
 			"cluster: Alerts":                  "1; State GuestNotBackedUp warning - = pending (text)",
 			"ha: Guests that are down":         "State No guest is down; some are stopped or paused = OK (green)",
-			"cluster: Oldest backups":          "…Last backup qemu/100 = +;…",
+			"cluster: Oldest backups":          "…Task OK qemu/100 = +;…",
 			"ha: If its node fails":            "Forecast lxc/105 = HA would restart it (green); …Forecast qemu/100 = HA would restart it (green); …qemu/100 probably on pve2 = 1…",
 			"quorum: Last boot":                "Booted …pve1 …",
 			"quorum: Votes":                    "3; of 3",

@@ -100,6 +100,8 @@ CorosyncLinkDown warning links link
 CorosyncQdeviceLost warning quorum
 DiskFailing warning hardware model node serial
 DiskWearOut warning hardware model node serial
+GuestBackupCorrupt warning backups id storage
+GuestBackupMissing warning backups id storage
 GuestBackupOld warning backups id storage
 GuestDown critical guests id name
 GuestNotBackedUp warning backups

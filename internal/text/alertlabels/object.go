@@ -58,6 +58,10 @@ func Object(alert string) []string {
 		return []string{"serial|device"}
 	case "DiskWearOut":
 		return []string{"serial|device"}
+	case "GuestBackupCorrupt":
+		return []string{"storage"}
+	case "GuestBackupMissing":
+		return []string{"storage"}
 	case "GuestBackupOld":
 		return []string{"storage"}
 	case "GuestStorageLost":
@@ -183,6 +187,10 @@ func About(alert string) []string {
 		return []string{"node"}
 	case "DiskWearOut":
 		return []string{"node"}
+	case "GuestBackupCorrupt":
+		return []string{"id"}
+	case "GuestBackupMissing":
+		return []string{"id"}
 	case "GuestBackupOld":
 		return []string{"id"}
 	case "GuestDown":
