@@ -3,12 +3,15 @@ package main
 import (
 	"context"
 	"io"
+	"os"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/command/audit"
+	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/command/whatif"
 	"github.com/quorate/quorate/internal/nodes"
@@ -47,7 +50,27 @@ func runAudit(ctx context.Context, cluster *operation.Cluster) (*audit.Report, e
 	if err != nil {
 		return nil, err
 	}
-	return audit.Run(ctx, cluster, report.State())
+	return audit.Run(ctx, cluster, report.State(), localMetrics(ctx)...)
+}
+
+// localMetrics returns the metrics of the exporters with only a token that run on this machine. It changes the working directory for a
+// moment, because their flags have relative paths.
+func localMetrics(ctx context.Context) (all []collector.MetricSet) {
+	before, err := os.Getwd()
+	if err != nil {
+		return nil
+	}
+
+	for _, s := range check.TokenServices(ctx, check.TokenServicesDir) {
+		if os.Chdir(s.Dir) != nil {
+			continue
+		}
+		if program, err := parseServeFlags(s.Flags()); err == nil {
+			all = append(all, check.RunningMetrics(ctx, *program))
+		}
+		_ = os.Chdir(before) // the audit opens no further file
+	}
+	return all
 }
 
 // setupCheckLimit is the time limit for each of the checks at the end of `quorate setup`: the firewall and the count of risks.

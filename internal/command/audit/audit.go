@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
@@ -52,6 +53,10 @@ type Report struct {
 	// OldSnapshots begins with the oldest. Many are kept on purpose, so neither they nor SnapshotsNotRead fail the audit.
 	OldSnapshots     []OldSnapshot `json:"oldSnapshots,omitempty"`
 	SnapshotsNotRead string        `json:"snapshotsNotRead,omitempty"` // why OldSnapshots is unknown
+
+	// Backups is empty if no exporter knows a backup, and the cluster has no Proxmox Backup Server. BackupNote explains its states.
+	Backups    []GuestBackup `json:"backups,omitempty"`
+	BackupNote string        `json:"backupNote,omitempty"`
 }
 
 // Open counts the findings that are not accepted.
@@ -89,8 +94,9 @@ func (r *Report) notRead(format string, args ...any) {
 	}
 }
 
-// Run audits a cluster. s is its state as `quorate status` reads it. Run changes nothing.
-func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, error) {
+// Run audits a cluster. s is its state as `quorate status` reads it. local has the metrics of the exporters on this machine, which can
+// know the backups. Run changes nothing.
+func Run(ctx context.Context, c *operation.Cluster, s cluster.State, local ...collector.MetricSet) (*Report, error) {
 	if !s.HasQuorum() {
 		return nil, fmt.Errorf("%w; `quorate status` shows what is wrong", nodes.ErrNoQuorum)
 	}
@@ -120,6 +126,7 @@ func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, e
 		r.checkHost(h, s.HA != nil && len(s.HA.Services) > 0)
 	}
 	r.checkHeartbeat(hosts)
+	r.checkBackups(s, append(readNodeMetrics(ctx, c.Nodes, names), local...))
 
 	if s.Failover != nil {
 		r.markAccepted(s.Failover.Accepted)
@@ -285,6 +292,7 @@ func (r *Report) Text() string {
 	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Accepted && canAccept(f.Name) }) {
 		b.WriteString("\nIf a risk is wanted, accept it with `quorate accept NAME [SUBJECT]`.\n")
 	}
+	r.writeBackups(&b)
 	r.writeOldSnapshots(&b)
 	return b.String()
 }

@@ -38,7 +38,7 @@ type Risk struct {
 
 // Risks returns all risks that an audit looks for.
 func Risks() []Risk {
-	return slices.Concat(forecastRisks(), verdictRisks(), preflightRisks(), hostRisks())
+	return slices.Concat(forecastRisks(), verdictRisks(), backupRisks(), preflightRisks(), hostRisks())
 }
 
 func forecastRisks() []Risk {
@@ -106,6 +106,15 @@ func verdictRisks() []Risk {
 		all[i].ofVerdict = true
 	}
 	return all
+}
+
+func backupRisks() []Risk {
+	return []Risk{
+		{Name: cluster.GuestBackupMissing, ofGuests: true, Consequence: "the guest cannot be restored from these backups",
+			Repair: "back it up now, and check the prune jobs of the server and the namespace of the storage"},
+		{Name: cluster.GuestBackupCorrupt, ofGuests: true, Consequence: "a restore of the newest backup fails",
+			Repair: "back it up now, verify the new backup, and check the disks of the server"},
+	}
 }
 
 const clockEffects = "logins can fail and, with Ceph, monitors can leave their quorum"

@@ -61,12 +61,7 @@ func checkExporter(ctx context.Context, p exporter.Program) (r Report, err error
 		return r, fmt.Errorf("--web.listen-address: %w", err)
 	}
 
-	exporters := Exporters{}
-	if *p.Web.WebConfigFile != "" {
-		// Only root can read the login. The error is ignored: the check continues without a login, and its report mentions that.
-		exporters.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
-	}
-
+	exporters := exportersOf(p)
 	running, items := exporters.Running(ctx, address, node)
 	r.Items = append(items, Pager(pager.UndeliveredFile)...)
 	if exporter.Exists(pager.AlertmanagerUnitFile) {
@@ -120,8 +115,17 @@ func checkExporter(ctx context.Context, p exporter.Program) (r Report, err error
 			return r, nil
 		}
 	}
-	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
+	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, running, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
+}
+
+// exportersOf returns the reader for an exporter with the flags of p.
+func exportersOf(p exporter.Program) (e Exporters) {
+	if *p.Web.WebConfigFile != "" {
+		// Only root can read the login. The error is ignored: the check continues without a login, and its report mentions that.
+		e.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
+	}
+	return e
 }
 
 // ownAddress converts the value of --web.listen-address to an address at which this machine reaches its own exporter.
@@ -137,7 +141,7 @@ func ownAddress(listen string) (address, port string, err error) {
 
 // checkAPI checks the rights and the expiry of the exporter's API token, and the certificate of the API. It skips what it cannot read,
 // because the collector "pve" already reports an API that does not answer.
-func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, log *slog.Logger) (items []Item) {
+func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, running *Scrape, log *slog.Logger) (items []Item) {
 	api, err := p.Sources.PVE.Client(ctx, client, log)
 	if err != nil || api == nil {
 		return nil
@@ -160,7 +164,7 @@ func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, l
 			items = append(items, checkAPICertificate(ctx, u.Host)...)
 		}
 	}
-	return items
+	return append(items, checkBackupServers(ctx, p, client, api, running)...)
 }
 
 // checkAPICertificate checks the expiry of the certificate at a host and port. It returns no item if it cannot read the certificate.

@@ -74,7 +74,7 @@ func checkRemote(ctx context.Context, p exporter.Program, root *privsep.Client, 
 		return append(items, remoteFailure(rightsItem, err))
 	}
 	items = append(items, checkHiddenPaths(ctx, api))
-	return slices.Concat(items, checkRemoteToken(ctx, api), remoteCollectors(ctx, m))
+	return slices.Concat(items, checkRemoteToken(ctx, api), remoteCollectors(ctx, m), checkBackupServers(ctx, p, root, api, m.Running))
 }
 
 // checkTrustedCAs warns if a CA of --pve.ca-file ends within a month. Proxmox VE 9.3 renews the cluster's CA, but not a copy of it.
