@@ -31,6 +31,7 @@ import (
 type connectFlags struct {
 	connect.Request
 	tokenFile                                          string
+	askPBSToken                                        bool
 	askToken, remove, acceptHostKeys, noColor, verbose bool
 	yes                                                *bool
 	timeout                                            *time.Duration
@@ -61,6 +62,10 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 	c.Flag("token-file", "Use no SSH, and read the API token USER@REALM!NAME=SECRET from this file.").PlaceHolder("FILE").StringVar(&f.tokenFile)
 	c.Flag("fingerprint", "With a token: accept the node's certificate with this SHA-256 fingerprint without asking.").
 		PlaceHolder("SHA256").StringVar(&f.Fingerprint)
+	c.Flag("ask-pbs-token", "Check the backups on Proxmox Backup Server: show the commands that create a token there, and ask for it. Later runs keep it.").
+		BoolVar(&f.askPBSToken)
+	c.Flag("pbs-token-file", "Read that token from this file. For several servers, each line has a server and its USER@REALM!NAME=SECRET.").
+		PlaceHolder("FILE").StringVar(&f.PBSTokenFile)
 	c.Flag("accept-new-host-keys", "Accept the SSH host key of a new node without asking. A changed key is still refused.").BoolVar(&f.acceptHostKeys)
 	f.timeout = durationFlag(c.Flag("timeout", "Stop the command after this time.").Default("60m"))
 	c.Flag("no-color", "Do not use colors. The environment variable NO_COLOR does the same.").BoolVar(&f.noColor)
@@ -83,9 +88,11 @@ func (f *connectFlags) check() error {
 	switch {
 	case f.askToken && f.tokenFile != "":
 		return errors.New("use either --ask-token or --token-file")
+	case f.askPBSToken && f.PBSTokenFile != "":
+		return errors.New("use either --ask-pbs-token or --pbs-token-file")
 	case f.Fingerprint != "" && !hasToken:
 		return errors.New("--fingerprint needs --token-file or --ask-token")
-	case f.remove && (hasSettings || hasToken):
+	case f.remove && (hasSettings || hasToken || f.askPBSToken || f.PBSTokenFile != ""):
 		return errors.New("--remove takes only a node or --name: leave out the other settings")
 	case f.Prometheus == "":
 		return nil
@@ -135,6 +142,12 @@ func (f *connectFlags) run(stdout, stderr io.Writer, log *promslog.Config) (int,
 	}
 	if f.askToken || f.tokenFile != "" {
 		r.ReadToken = func(ctx context.Context) (string, error) { return f.readToken(ctx, terminal) }
+	}
+	if f.askPBSToken {
+		if !ui.IsTerminal(terminal.In) {
+			return exitSyntax, errors.New("no terminal to ask for the token: use --pbs-token-file")
+		}
+		r.AskPBSToken = terminal.Prompt
 	}
 
 	if f.remove {

@@ -35,6 +35,8 @@ type target struct {
 	watched    alertpath.Stack
 	program    []byte
 	programSum [sha256.Size]byte
+
+	backupServers backupServers
 }
 
 func (r *Run) connect(ctx context.Context) error {
@@ -99,6 +101,9 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		return nil, nil, err
 	}
 	if t.api, err = findURLs(ctx, urlFinder{cluster: t.cluster, node: t.wantRecord.Node}, t.instance, t.nodeAt); err != nil {
+		return nil, nil, err
+	}
+	if t.backupServers, err = r.findBackupServers(ctx, t); err != nil {
 		return nil, nil, err
 	}
 	if t.page, err = r.newPage(ctx, t); err != nil {

@@ -30,7 +30,7 @@ var exampleAlerts string
 
 // ownFiles returns the names of the files of an instance that a run can replace.
 func ownFiles() []string {
-	return append([]string{flagsName, tokenName, caName, watchName}, pageFiles()...)
+	return append([]string{flagsName, tokenName, caName, watchName, pbsTokensName}, pageFiles()...)
 }
 
 // privateFile returns a file that only root can read, and whose change needs a restart of the instance.
@@ -156,6 +156,9 @@ func (t *target) credentialsFile() machine.File {
 	if t.api.ca != nil {
 		names = append(names, caName)
 	}
+	if len(t.backupServers.tokens) > 0 {
+		names = append(names, pbsTokensName)
+	}
 
 	text := dropInHead + "[Service]\n"
 	for _, name := range names {
@@ -169,6 +172,9 @@ func (t *target) flagsBlock(prometheus string) []flagLine {
 	block := append(slices.Clone(t.api.lines), flagLine{}, newFlagLine(flagToken, tokenName))
 	if t.api.ca != nil {
 		block = append(block, newFlagLine(flagCA, caName))
+	}
+	if len(t.backupServers.tokens) > 0 {
+		block = append(block, newFlagLine(flagPBSTokens, pbsTokensName))
 	}
 	block = append(block, newFlagLine(flagListen, ":"+strconv.Itoa(t.wantRecord.Port)), newFlagLine(flagWebConfig, secure.PageWebConfig))
 	if prometheus != "" && valuesOf(t.flags.own, flagPrometheus) == nil {
@@ -189,6 +195,9 @@ func (r *Run) exporterStep(t *target) engine.Step {
 		var files []machine.File
 		if t.api.ca != nil {
 			files = append(files, t.privateFile(caName, t.api.ca))
+		}
+		if tokens := t.backupServers.tokens; len(tokens) > 0 {
+			files = append(files, t.privateFile(pbsTokensName, tokens.File()))
 		}
 		if !r.Machine.Exists(t.file(alertsName)) {
 			alerts := machine.File{Path: t.file(alertsName), Data: []byte(exampleAlerts), Mode: 0o644}

@@ -21,6 +21,7 @@ const (
 	flagFingerprint = "--pve.fingerprint"
 	flagCA          = "--pve.ca-file"
 	flagToken       = "--pve.token-file"
+	flagPBSTokens   = "--pbs.token-file"
 	flagListen      = "--web.listen-address"
 	flagWebConfig   = "--web.config.file"
 	flagPrometheus  = "--web.prometheus-url"
@@ -129,7 +130,9 @@ func (f flagsFile) value(name string) string {
 }
 
 // exclusiveFlags returns the flags that only the block may have.
-func exclusiveFlags() []string { return []string{flagCA, flagToken, flagListen, flagWebConfig} }
+func exclusiveFlags() []string {
+	return []string{flagCA, flagToken, flagPBSTokens, flagListen, flagWebConfig}
+}
 
 // checkFlags returns an error if the flags of an instance have something that a run cannot replace.
 func (i instance) checkFlags() error {

@@ -27,6 +27,8 @@ const (
 	tokenName  = "token"
 	caName     = "ca.pem"
 	alertsName = "alerts.yaml"
+
+	pbsTokensName = "pbs-tokens"
 )
 
 // An instance is an exporter for one cluster: the unit quorate@NAME, and its files as they were at the start of the run.

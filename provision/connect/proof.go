@@ -39,6 +39,7 @@ func (r *Run) prove(ctx context.Context, t *target, monitoring *stack.Stack) err
 	r.println("Your browser warns of the certificate until you import " + t.file(secure.PageCA) + ".")
 	r.println("")
 	r.printStatus(t, status)
+	r.printMissingPBSTokens(t)
 	return messageErr
 }
 

@@ -126,7 +126,7 @@ func (r *Run) exporterRemoval(i instance) engine.Step {
 		if err != nil {
 			return nil, err
 		}
-		changes = append(changes, files...)
+		changes = slices.Concat(changes, r.pbsTokenNotes(i), files)
 		if len(files) > 0 || r.Machine.IsMarked(i.unit()) {
 			changes = append(changes, r.reloadOldUnit(i))
 		}

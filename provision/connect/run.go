@@ -27,6 +27,8 @@ type Request struct {
 	Prometheus  string // the URL of a Prometheus that runs elsewhere
 	Fingerprint string // of the certificate of Node, confirmed by the user
 
+	PBSTokenFile string // has tokens of Proxmox Backup Server
+
 	Notify           []string
 	Heartbeat        string
 	ReplaceRules     bool
@@ -44,7 +46,9 @@ type Run struct {
 	// LogIn prepares the SSH connection to a node, whose API it reaches with pvesh. The Run closes it.
 	LogIn func(ctx context.Context, node string) (*nodes.Fleet, error)
 	// ReadToken returns the user's token as ID=SECRET. If it is set, the Run uses no SSH.
-	ReadToken   func(context.Context) (string, error)
+	ReadToken func(context.Context) (string, error)
+	// AskPBSToken asks for a secret. If it is set, the Run asks for the token of each Proxmox Backup Server.
+	AskPBSToken func(ctx context.Context, question string) (string, error)
 	LookupHost  func(ctx context.Context, host string) ([]string, error) // for the addresses of messages
 	ConfirmKeys func([]nodes.HostKey) error
 	Confirm     func(question string) (bool, error) // nil: the plan needs no confirmation
