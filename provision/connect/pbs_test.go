@@ -130,3 +130,19 @@ func TestATokenWithWrongRightsIsNotSaved(t *testing.T) {
 		}
 	})
 }
+
+func TestATokenInThePlaceOfItsFileIsNotShown(t *testing.T) {
+	w := newWorld(t)
+	server, _ := w.addBackupServer("pbs")
+	token := server.AddToken("a@pbs!b", "/datastore", "DatastoreAudit")
+
+	r := w.newRun(w.host(1))
+	r.PBSTokenFile = token
+	advice.Follow(t, "--pbs-token-file takes the name of a file", w.attempt(r, (*Run).Connect), func(advice.Reason) {
+		r.PBSTokenFile = ""
+		r.AskPBSToken = func(context.Context, string) (string, error) { return token, nil }
+	})
+	if _, secret, _ := strings.Cut(token, "="); strings.Contains(w.output, secret) || !strings.Contains(w.read(pbsTokensFile), secret) {
+		t.Errorf("the secret is shown, or is not saved:\n%s", w.output)
+	}
+}
