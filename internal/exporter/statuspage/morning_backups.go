@@ -52,6 +52,8 @@ func (b backups) card() card {
 			undecided = append(undecided, verdict.Line{Severity: cluster.Unknown, Name: g.Guest.String(), Text: newest.Sentence(b.state.At)})
 		case g.IsOff() && isKnown: // as in the alerts: a stopped guest does not change, so it needs no new backup
 		case !b.hasJob(g) && cluster.HasNoBackupTag(g.Guest):
+		case !b.agesJudged && !g.IsOff() && (newest.State == cluster.BackupNone || newest.State == cluster.BackupOfPredecessor):
+			c.add(cluster.Info, g.Guest.String(), withoutBackup(newest)) // its first backup may not be due yet
 		case !b.agesJudged: // the note gives the reason for all guests
 		case g.IsOff():
 			stopped = append(stopped, verdict.Line{Severity: cluster.Info, Name: g.Guest.String(), Text: "stopped, and " + withoutBackup(newest)})

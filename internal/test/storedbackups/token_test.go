@@ -259,6 +259,7 @@ func TestWithATokenThePageSaysWhatIsKnownAboutEachBackup(t *testing.T) {
 		s.run(time.Minute)
 		s.wantPage(`vm:101 \(web\) pve2 yes stored, 32m`, `vm:102 \(db\) pve1 yes corrupt, 32m`, `vm:103 \(wiki\) pve2 yes missing `,
 			`vm:104 \(files\) pve1 yes only of an earlier guest`, `missing on pbs; task OK 28 min ago; the newest backup is from 25 h ago`,
+			`vm:104 \(files\) backups on pbs: only of an earlier guest`,
 			`(?i)backups on pbs are missing for 1 guest`, `(?i)the newest backup on pbs is corrupt for 1 guest`)
 		s.wantAlerts("Corrupt qemu/102, Missing qemu/103")
 
