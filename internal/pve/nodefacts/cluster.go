@@ -20,7 +20,7 @@ type Cluster struct {
 	SharedMemory    *Values[int64]
 	Updates         *Values[int]
 
-	zfsCaches *Values[map[string]ZFSCache]
+	histories *Values[map[string]history]
 }
 
 // NewCluster returns a Cluster. It reads nothing yet.
@@ -35,12 +35,12 @@ func NewCluster(api API, readsSMART bool, now func() time.Time, log *slog.Logger
 			pve.UnitChrony:    Add(r, chrony()),
 		},
 		ZFSPools:  Add(r, ZFSPools()),
-		zfsCaches: Add(r, zfsCaches(r)),
+		histories: Add(r, nodeHistories(r)),
 		ThinPools: Add(r, ThinPools()),
 
 		CertificateEnds: Add(r, CertificateEnd(now)),
 	}
-	c.SharedMemory = Add(r, sharedMemory(c.zfsCaches))
+	c.SharedMemory = Add(r, sharedMemory(c.histories))
 
 	releases := Add(r, release())
 	c.Services[pve.UnitNotifications] = addSince93(r, releases, service(pve.UnitNotifications, 10*time.Minute))

@@ -21,7 +21,7 @@ const (
 var errNoDaemon = errors.New("pvedaemon does not answer")
 
 // daemonLanes returns the lanes of pvedaemon in the order of a round.
-func daemonLanes() []Lane { return []Lane{OfSystemd, OfDisks} }
+func daemonLanes() []Lane { return []Lane{OfSystemd, OfDisks, OfGuests} }
 
 // askDaemon reads the due facts that take a worker of pvedaemon, one after the other.
 func (r *Reader) askDaemon(ctx context.Context, n Node) {
@@ -34,7 +34,7 @@ func (r *Reader) askDaemon(ctx context.Context, n Node) {
 	for _, lane := range daemonLanes() {
 		of := nodeLane{n.Name, lane}
 		for _, t := range r.dueTasks(n, lane) {
-			if !hasAnswered && probeErr == nil {
+			if !hasAnswered && probeErr == nil && r.needsProbe(of) {
 				probeErr = probe(ctx, r.api, n.Name)
 				hasAnswered = probeErr == nil
 			}
@@ -53,6 +53,13 @@ func (r *Reader) askDaemon(ctx context.Context, n Node) {
 		}
 		r.logResult(ctx, of)
 	}
+}
+
+// needsProbe reports whether a request must follow a probe. Those about VMs are so many that their probe comes after a failure.
+func (r *Reader) needsProbe(of nodeLane) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return of.lane != OfGuests || r.unanswered(of.node) != nil
 }
 
 // probe returns an error unless pvedaemon answers a request that runs no program. Without that test, a pvedaemon that others have blocked
@@ -121,6 +128,9 @@ func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (isHeld bool) 
 // target, so the pveproxy of the target must answer afterwards. If our own timeout ends first, the way to pveproxy was lost.
 func (r *Reader) keepHold(ctx context.Context, h *hold, err error) {
 	restarts, proxyErr := readRestarts(ctx, r.api, h.Node)
+	if h.Lane == OfGuests && proxyErr == nil {
+		proxyErr = probe(ctx, r.api, h.Node)
+	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()

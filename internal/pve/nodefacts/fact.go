@@ -20,6 +20,8 @@ const (
 	OfSystemd Lane = "node_services"
 	// OfDisks is for requests that run zpool, lvs or smartctl in pvedaemon. They need a Store, and a node whose pvestatd works.
 	OfDisks Lane = "node_disks"
+	// OfGuests is for requests about VMs. Proxmox VE ends each after some seconds.
+	OfGuests Lane = "guest_agents"
 )
 
 // A Fact is something that each online node is asked for in the background.
@@ -39,6 +41,8 @@ type Fact[T any] struct {
 	IsOfCluster bool
 	// IsOutdated reports whether another fact shows that a value has changed since it was read. It can be nil.
 	IsOutdated func(n Node, last T, readAt time.Time) bool
+	// HasWork replaces all intervals, for a fact that has its own schedule. It can be nil.
+	HasWork func(Node) bool
 	// EveryAfter returns the interval after a certain value of a node, or 0 for Every. It can be nil.
 	EveryAfter func(Node, T) time.Duration
 	// IsAlike reports whether two values differ only in a measurement, which need not be saved at once. nil means that they must be equal.
@@ -188,6 +192,8 @@ func (v *Values[T]) isDue(n Node, joins bool) bool {
 	now := n.listedAt
 	last := v.byNode[n.Name]
 	switch {
+	case v.fact.HasWork != nil:
+		return v.fact.HasWork(n)
 	case last == nil:
 		return true
 	case !last.triedAt.IsZero():

@@ -109,6 +109,8 @@ type site struct {
 	now   time.Time
 	node  nodefacts.Node
 	log   lockedBuffer // at the level debug
+
+	guests nodefacts.GuestRequests // can be nil
 }
 
 func newSite(t *testing.T, options pvesim.Options) *site {
@@ -151,6 +153,9 @@ func (s *site) client(node int) *pve.Client {
 func (s *site) restart() {
 	s.t.Helper()
 	s.Cluster = nodefacts.NewCluster(s.api, true, func() time.Time { return s.now }, slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	if s.guests != nil {
+		s.AddGuestRequests(s.guests)
+	}
 	if err := s.Keep(s.store); err != nil {
 		s.t.Fatal(err)
 	}

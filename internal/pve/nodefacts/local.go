@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// Local has the facts that an exporter on a node reads through the API: its own pvestatd and certificate, and the HA managers.
+// Local has the facts that an exporter on a node reads through the API: its own pvestatd, certificate and load, the HA managers, and two clocks.
 //
 // The forecast only needs one running standby manager. So an exporter whose own node has one sends no request for that, and
 // in a healthy cluster only the exporter of the master asks.
@@ -19,6 +19,8 @@ type Local struct {
 	managerRuns func() bool
 	services    Services
 	certificate *Values[time.Time]
+	load        *Values[*Load]
+	clocks      *Values[time.Duration]
 	master      atomic.Pointer[string]
 	isStandby   atomic.Bool
 }
@@ -43,8 +45,13 @@ func NewLocal(api API, self string, managerRuns func() bool, now func() time.Tim
 	certificate := CertificateEnd(now)
 	certificate.Wanted = func(n Node) bool { return n.Name == self }
 	l.certificate = Add(l.Reader, certificate)
+	l.load = Add(l.Reader, ownLoad(self))
+	l.clocks = Add(l.Reader, otherClocks(l.Reader, self))
 	return l
 }
+
+// Load returns the load of this node, or nil.
+func (l *Local) Load() *Load { return l.load.Recent()[l.self] }
 
 // CertificateEnd returns the last value of that fact for this node, or the zero time.
 func (l *Local) CertificateEnd() time.Time { return l.certificate.Last()[l.self].Value }

@@ -106,7 +106,11 @@ func (r *Reader) Observe(members []Node) {
 		t.follow(nodes)
 	}
 	r.logOmissions()
+	r.Wake()
+}
 
+// Wake lets Run begin a round. It does not wait.
+func (r *Reader) Wake() {
 	select {
 	case r.observed <- struct{}{}:
 	default:

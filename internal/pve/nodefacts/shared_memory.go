@@ -9,7 +9,7 @@ import (
 
 // sharedMemory returns the fact of the bytes that KSM saves on a node. Its guests count these bytes, and the node does not. Only a node
 // whose history lacks the cache of ZFS is asked.
-func sharedMemory(caches *Values[map[string]ZFSCache]) Fact[int64] {
+func sharedMemory(caches *Values[map[string]history]) Fact[int64] {
 	return Fact[int64]{
 		Name:  "the shared memory",
 		Lane:  InProxy,

@@ -28,7 +28,7 @@ var (
 	errNotSaved error = storeError{ReasonUnsaved, "the exporter cannot write to its state directory"}
 )
 
-func allLanes() []Lane { return []Lane{InProxy, OfSystemd, OfDisks} }
+func allLanes() []Lane { return []Lane{InProxy, OfSystemd, OfDisks, OfGuests} }
 
 // A Failure is an online node that keeps the source of a lane down.
 type Failure struct {
@@ -46,6 +46,8 @@ func (l Lane) Subject() string {
 		return "the pools and disks"
 	case OfSystemd:
 		return "the services"
+	case OfGuests:
+		return "the file systems of the VMs"
 	}
 	return "the certificate, the version and the shared memory"
 }

@@ -34,6 +34,8 @@ const storedVersion = 1
 const (
 	keyOfService   = "the service " // and its unit
 	keyOfDiskList  = "disk list"
+	keyOfGuests    = "guests"
+	keyOfLoad      = "load"
 	keyOfSMART     = "the health of disks"
 	keyOfThinPools = "thin pools"
 	keyOfUpdates   = "updates"

@@ -50,6 +50,7 @@ type ClusterWatch struct {
 	pauses  pauseWatch
 
 	lastBackups  lastBackups
+	withoutDisks lastBackups // those that have no disk
 	backupStarts lastBackups // has the starts of the tasks in place of their ends
 	replications slowFact[[]configuredReplication]
 	schedules    *apiSchedules
@@ -85,6 +86,7 @@ type ClusterView struct {
 
 	vms                   map[pve.GuestID]vmHistory // nil if the guests were not read
 	backups, backupStarts map[string]BackupTimes
+	withoutDisks          map[string]BackupTimes
 	// backupsReadAfter is the time after which the logs of all online nodes are read. It is nil while one has not begun.
 	backupsReadAfter *time.Time
 }

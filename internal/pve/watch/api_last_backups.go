@@ -68,6 +68,7 @@ func (n *nodeWatch) readBackupLogs(ctx context.Context) {
 	if !maps.Equal(replaced, n.replaced) {
 		n.replaced = replaced
 		c.lastBackups.forgetReplaced(replaced)
+		c.withoutDisks.forgetReplaced(replaced)
 	}
 	logs.read(ctx, c.firstFailedBackup(), c.addBackupsOf)
 
@@ -82,7 +83,9 @@ func (n *nodeWatch) readBackupLogs(ctx context.Context) {
 
 // addBackupsOf records the guests that the log of a task shows as saved.
 func (c *ClusterWatch) addBackupsOf(t NodeTask, log string) {
-	guests, storage := savedGuests(log)
+	guests, withoutDisks, storage := finishedGuests(log)
+	c.withoutDisks.add(slices.DeleteFunc(withoutDisks, c.isReplacedAfter(savedAt(t))), storage, savedAt(t))
+
 	guests = slices.DeleteFunc(guests, c.isReplacedAfter(savedAt(t)))
 	c.backupStarts.add(guests, storage, t.Start) // first, so that a view has the start of each backup
 	c.lastBackups.add(guests, storage, savedAt(t))
@@ -121,6 +124,7 @@ func (v ClusterView) LastBackups(guest, node string) BackupTimes {
 // addLastBackups completes a view that has its nodes. In this order, it has each log that they count as read.
 func (c *ClusterWatch) addLastBackups(v *ClusterView) {
 	v.backups = c.lastBackups.all()
+	v.withoutDisks = c.withoutDisks.all()
 	v.backupStarts = c.backupStarts.all()
 
 	var readAfter time.Time

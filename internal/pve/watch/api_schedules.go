@@ -108,7 +108,8 @@ func (v ClusterView) BackupEvidence(node string, now time.Time) (BackupEvidence,
 
 	e.LastBackup = func(g StoredGuest) time.Time {
 		times := v.LastBackups(g.ID, node)
-		return later(times[g.Storage], times[""])
+		withoutDisks := v.withoutDisks[g.ID][g.Storage] // such a job runs, so its guest has another fault
+		return later(later(times[g.Storage], times[""]), withoutDisks)
 	}
 	return e, true
 }

@@ -11,12 +11,14 @@ import (
 // stopModeLine is in the log of a backup for each guest that it saves in the mode "stop".
 const stopModeLine = "INFO: backup mode: stop"
 
-// isBackupLine reports whether a line in the log of a backup is about its command, about a guest, or about the shutdown of a guest.
+// isBackupLine reports whether a line in the log of a backup is about its command, a guest, its shutdown, or its lack of disks.
 func isBackupLine(line []byte) bool {
 	switch {
 	case bytes.HasPrefix(line, []byte("INFO: starting new")), bytes.Contains(line, []byte("Backup of VM")):
 		return true
 	case bytes.HasPrefix(line, []byte(stopModeLine)), bytes.HasPrefix(line, []byte("INFO: status = stopped")):
+		return true
+	case bytes.HasPrefix(line, []byte(noDisksLine)):
 		return true
 	}
 	return false

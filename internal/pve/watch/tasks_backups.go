@@ -70,7 +70,9 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 
 	// If a guest was destroyed or created, the earlier backups with its VMID belong to another guest.
 	maps.DeleteFunc(c.Backups, func(id string, b Backups) bool { return b.Last.Before(c.Replaced[id]) })
-	maps.DeleteFunc(c.Stored, func(g StoredGuest, at time.Time) bool { return at.Before(c.Replaced[g.ID]) })
+	isOfEarlierGuest := func(g StoredGuest, at time.Time) bool { return at.Before(c.Replaced[g.ID]) }
+	maps.DeleteFunc(c.Stored, isOfEarlierGuest)
+	maps.DeleteFunc(c.WithoutDisks, isOfEarlierGuest)
 	return failed
 }
 
@@ -135,26 +137,19 @@ func guestOfTask(t NodeTask) pve.GuestID { return pve.GuestIDOfKind(t.Type.Guest
 
 // savedGuests returns the labels of the guests that the log of a backup shows as saved. storage is "" if the log names none.
 func savedGuests(log string) (guests []string, storage string) {
-	if m := backupCommand.FindStringSubmatch(log); m != nil {
-		storage = parseVzdumpArguments(m[1]).storage()
-	}
-
-	kinds := map[string]string{} // qemu or lxc, by VMID; only the "Starting" line of a guest has its kind
-	for _, m := range backupLine.FindAllStringSubmatch(log, -1) {
-		event, vmid := m[1], m[2]
-		if event == "Starting" {
-			kinds[vmid] = m[3]
-		} else {
-			guests = append(guests, pve.GuestIDOfKind(kinds[vmid], vmid).Label())
-		}
-	}
+	guests, _, storage = finishedGuests(log)
 	return guests, storage
 }
 
 // addBackup adds the guests that a backup task has saved.
 func (c *TaskCounts) addBackup(t NodeTask, log string) {
 	at := savedAt(t)
-	guests, storage := savedGuests(log)
+	guests, withoutDisks, storage := finishedGuests(log)
+	for _, guest := range withoutDisks {
+		key := StoredGuest{ID: guest, Storage: storage}
+		c.WithoutDisks[key] = later(c.WithoutDisks[key], at)
+	}
+
 	for _, guest := range guests {
 		if storage != "" {
 			key := StoredGuest{ID: guest, Storage: storage}

@@ -64,4 +64,5 @@ func (c *TaskCounts) forgetRemoved(guests *clusterGuests, tasks []NodeTask) {
 	}
 	maps.DeleteFunc(c.Backups, func(id string, b Backups) bool { return isRemoved(id, b.Last) && b.Last.Before(oldest) })
 	maps.DeleteFunc(c.Stored, func(g StoredGuest, at time.Time) bool { return isRemoved(g.ID, at) && at.Before(oldest) })
+	maps.DeleteFunc(c.WithoutDisks, func(g StoredGuest, at time.Time) bool { return isRemoved(g.ID, at) && at.Before(oldest) })
 }

@@ -32,6 +32,7 @@ type inside struct {
 	withoutWrites  time.Duration // before changedAt
 	withoutTraffic time.Duration // before changedAt
 	hasNoAgent     bool
+	hasBalloon     bool
 }
 
 // pauses returns for how long the VM has not written, and for how long it has neither read nor sent.
@@ -64,6 +65,11 @@ func (c *Cluster) SetInside(vmid int, state Inside) {
 // SetAgentRunning starts or stops the agent in a running VM. It runs after each start of a VM with the option agent.
 func (c *Cluster) SetAgentRunning(vmid int, runs bool) {
 	c.update(func() { c.insideOf(vmid).hasNoAgent = !runs })
+}
+
+// LoadBalloonDriver lets the kernel of a running VM report its memory to QEMU.
+func (c *Cluster) LoadBalloonDriver(vmid int) {
+	c.update(func() { c.insideOf(vmid).hasBalloon = true })
 }
 
 // SetFileSystems replaces the file systems of a VM. By default, it has a root of 8 GiB that is 40 % full.
@@ -121,9 +127,9 @@ func agentInfo(q *call) any {
 	return obj{"result": obj{"version": "10.0.3", "supported_commands": commands}}
 }
 
-// balloonInfo returns the key of status/current with the last answer of the balloon driver, if the VM has that device.
+// balloonInfo returns the key of status/current with the last answer of the balloon driver, if the VM has one.
 func (q *call) balloonInfo(g *guestConf) obj {
-	if g.lxc || g.conf["balloon"] == "0" || !q.c.runsOn(g, q.n) {
+	if !q.c.runsOn(g, q.n) || !q.c.running[g.vmid].inside.hasBalloon {
 		return nil
 	}
 

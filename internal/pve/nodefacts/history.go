@@ -21,43 +21,43 @@ type ZFSCache struct {
 	IsNotRecorded bool `json:"notRecorded,omitempty"`
 }
 
+// A history is what the last minutes in the history of a node show.
+type history struct {
+	ZFSCache
+	Load *Load `json:"load,omitempty"`
+}
+
 // A historyRow is a row of rrddata. A minute without a report has only its time.
 type historyRow struct {
 	Time       pve.Int      `json:"time"`
 	MemoryUsed pve.Measured `json:"memused"`
 	Cache      pve.Measured `json:"arcsize"`
+	IOWait     pve.Measured `json:"iowait"`
+	Load1      pve.Measured `json:"loadavg"`
+	SwapUsed   pve.Measured `json:"swapused"`
+	SwapSize   pve.Measured `json:"swaptotal"`
+	Received   pve.Measured `json:"netin"`
+	Sent       pve.Measured `json:"netout"`
+	pve.Pressure
 }
 
-// zfsCaches returns the fact of the caches of all nodes. Only the history of a node has that size, since Proxmox VE 9.
+// nodeHistories returns the fact of the caches and loads of all nodes. Only the history of a node has the cache, since Proxmox VE 9.
 //
 // Such a request is not forwarded: the pvedaemon of the node that gets it reads the history from its own files, and waits for its rrdcached
 // without a limit. So this is a fact of that node.
-func zfsCaches(r *Reader) Fact[map[string]ZFSCache] {
+func nodeHistories(r *Reader) Fact[map[string]history] {
 	histories := &historyNodes{reader: r, failedAt: map[string]time.Time{}}
-	return Fact[map[string]ZFSCache]{
+	return Fact[map[string]history]{
 		Key:   keyOfZFSCaches,
 		Name:  "the cache of ZFS",
 		Lane:  OfSystemd,
-		Every: 5 * time.Minute,
+		Every: historyInterval,
 		Read:  histories.read,
 
-		IsAlike:     func(_, _ map[string]ZFSCache) bool { return true }, // only a recent size is used
+		IsAlike:     func(_, _ map[string]history) bool { return true }, // only a recent value is used
 		IsOfCluster: true,
 		Wanted:      func(n Node) bool { return n.Name == histories.chosen() },
 		Unwanted:    "another node gives it for all nodes",
-		EveryAfter: func(_ Node, caches map[string]ZFSCache) time.Duration {
-			every := time.Hour
-			for _, c := range caches {
-				switch {
-				case c.IsNotRecorded:
-				case c.Known && c.Bytes == 0: // the cache of a new pool is seen before NodeMemoryLow has waited
-					every = 10 * time.Minute
-				default:
-					return 0
-				}
-			}
-			return every
-		},
 	}
 }
 
@@ -108,15 +108,15 @@ func (h *historyNodes) rank(n Node) int {
 	return rank
 }
 
-// read asks one node for the caches of all online nodes.
-func (h *historyNodes) read(ctx context.Context, api pve.API, asked string, _ map[string]ZFSCache) (_ map[string]ZFSCache, err error) {
-	caches := map[string]ZFSCache{}
+// read asks one node for the histories of all online nodes.
+func (h *historyNodes) read(ctx context.Context, api pve.API, asked string, _ map[string]history) (_ map[string]history, err error) {
+	all := map[string]history{}
 	hasHistory := false
 	for _, node := range h.reader.onlineNodes() {
-		if caches[node], err = readZFSCache(ctx, api, node); err != nil {
+		if all[node], err = readHistory(ctx, api, node); err != nil {
 			break
 		}
-		hasHistory = hasHistory || caches[node] != ZFSCache{}
+		hasHistory = hasHistory || all[node].ZFSCache != ZFSCache{}
 	}
 
 	if err != nil || !hasHistory {
@@ -124,22 +124,24 @@ func (h *historyNodes) read(ctx context.Context, api pve.API, asked string, _ ma
 		h.failedAt[asked] = h.reader.now()
 		h.reader.mu.Unlock()
 	}
-	return caches, err
+	return all, err
 }
 
-func readZFSCache(ctx context.Context, api pve.API, node string) (ZFSCache, error) {
+func readHistory(ctx context.Context, api pve.API, node string) (history, error) {
 	rows, err := pve.Read[[]historyRow](ctx, api, pve.NodePath(node, "rrddata?timeframe=hour"))
 	if pve.IsKind(err, pve.Server) && !errors.Is(err, pve.ErrMayStillRun) { // "RRD error": a new node has no file yet
-		return ZFSCache{}, nil
+		return history{}, nil
 	}
 
 	var cache ZFSCache
+	var recent []historyRow
 	for _, row := range rows {
 		if row.MemoryUsed.Known && rows[len(rows)-1].Time.V-row.Time.V <= maxHistoryAge {
 			cache = ZFSCache{Known: row.Cache.Known, Bytes: int64(row.Cache.V), IsNotRecorded: !row.Cache.Known}
+			recent = append(recent, row)
 		}
 	}
-	return cache, err
+	return history{ZFSCache: cache, Load: loadOf(recent)}, err
 }
 
 // ZFSCacheSizes returns the bytes in the cache of each node for which they are known. Without that size in its history, a node without
@@ -152,7 +154,7 @@ func (c *Cluster) ZFSCacheSizes() map[string]int64 {
 		}
 	}
 
-	for _, caches := range c.zfsCaches.Recent() {
+	for _, caches := range c.histories.Recent() {
 		for node, cache := range caches {
 			if cache.Known {
 				sizes[node] = cache.Bytes
