@@ -410,6 +410,25 @@ groups:
             and run `ha-manager set {{ $sid }} --state started`.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
+      # A guest has not crashed, and does not work. The exporter has waited. The range bridges its restart.
+      - alert: GuestStuck
+        expr: group by (cluster, node, id, name, tags, resource_pool, reason) (last_over_time(quorate_alert_value{alert="GuestStuck"}[4m]))
+        for: 0s
+        labels: {severity: critical, subject: guests}
+        annotations:
+          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name }} ({{ . }}){{ end }} is stuck
+          description: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name }} ({{ . }}){{ end }} on {{ $labels.node }}
+            {{ if eq $labels.reason "frozen" }}cannot write: its file systems were frozen and not thawed.
+            First step: On {{ $labels.node }}, run `qm guest cmd {{ $labels.id | reReplaceAll "qemu/" "" }} fsfreeze-thaw`.
+            {{- else if eq $labels.reason "lock" }}should run, but a lock has kept it from that for far longer than usual.
+            First step: Read the log of its running task in the web interface, and check the storage of that task.
+            {{- else if eq $labels.reason "asleep" }}should run, but has gone to sleep.
+            First step: Resume it in the web interface, and turn off sleep in its operating system.
+            {{- else }}seems to hang: it neither uses its disks nor sends, and its agent no longer answers.
+            First step: Look at its console in the web interface before you reset it.{{ end }}
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStuck.md
+
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared storage also counts if
       # pvestatd runs but reports nothing, or has stopped reporting on several nodes together: the storage is then only the probable cause.
       # The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
@@ -612,6 +631,19 @@ groups:
             First step: Enlarge the disk (container > Resources > Volume Action > Resize), or delete what it does not need. This needs no restart.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskFull.md
 
+      # The agent of a VM reports a full file system. It does not wait, because the next reading is minutes away. The range delays the end.
+      - alert: VMDiskFull
+        expr: max by (cluster, id, name, tags, resource_pool, mountpoint) (last_over_time(quorate_alert_fault{alert="VMDiskFull"}[5m])) > 0
+        for: 0s
+        labels: {severity: critical, subject: guests}
+        annotations:
+          summary: File system {{ $labels.mountpoint }} in {{ $labels.id | reReplaceAll "qemu/" "vm:" }}{{ with $labels.name }} ({{ . }}){{ end }} is full
+          description: >-
+            File system {{ $labels.mountpoint }} in {{ $labels.id | reReplaceAll "qemu/" "vm:" }}{{ with $labels.name }} ({{ . }}){{ end }} is
+            {{ $value | humanizePercentage }} full. The programs of that VM can fail, and lose data.
+            First step: Delete what it does not need there, or enlarge its disk (VM > Hardware > Disk Action > Resize) and then the file system.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMDiskFull.md
+
       # A ZFS pool is suspended, faulted or unavailable. With only a token, this and the next one are read every few minutes.
       - alert: ZFSPoolUnavailable
         expr: max by (cluster, node, pool) (last_over_time(quorate_alert_value{alert="ZFSPoolUnavailable"}[35m])) > 1
@@ -806,7 +838,7 @@ groups:
             First step: Give it more memory in the web interface (container > Resources). This needs no restart.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerMemoryLow.md
 
-      # Proxmox VE reports only the root disk of a container, and no file system of a VM.
+      # Proxmox VE reports only the root disk of a container.
       - alert: ContainerDiskNearFull
         expr: |
           max by (cluster, node, id, name, tags, resource_pool) (
@@ -821,6 +853,22 @@ groups:
             {{ $value | humanizePercentage }} full. Its programs fail when no space is left.
             First step: Delete what it does not need, or enlarge the disk (container > Resources > Volume Action > Resize). This needs no restart.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ContainerDiskNearFull.md
+
+      # The agent of a VM reports a nearly full file system. A second reading falls within the wait.
+      - alert: VMDiskNearFull
+        expr: |
+          max by (cluster, id, name, tags, resource_pool, mountpoint) (
+            last_over_time(quorate_alert_fault{alert="VMDiskNearFull"}[90s])
+            or last_over_time(quorate_alert_fault{alert="VMDiskNearFull"}[31m]) and on (cluster, id, mountpoint) ALERTS{alertname="VMDiskNearFull", alertstate="firing"}) > 0
+        for: 15m
+        labels: {severity: warning, subject: guests}
+        annotations:
+          summary: File system {{ $labels.mountpoint }} in {{ $labels.id | reReplaceAll "qemu/" "vm:" }}{{ with $labels.name }} ({{ . }}){{ end }} is nearly full
+          description: >-
+            File system {{ $labels.mountpoint }} in {{ $labels.id | reReplaceAll "qemu/" "vm:" }}{{ with $labels.name }} ({{ . }}){{ end }} is
+            {{ $value | humanizePercentage }} full. The programs of that VM fail when no space is left.
+            First step: Delete what it does not need there, or enlarge its disk (VM > Hardware > Disk Action > Resize) and then the file system.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMDiskNearFull.md
 
       # A pool without a storage in Proxmox VE, such as one for Kubernetes. StorageNearFull names the others.
       - alert: CephPoolNearFull
@@ -873,7 +921,8 @@ groups:
             {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
             {{- end }}{{ end }}{{ if gt (len $guests) 5 }} and {{ slice $guests 5 | len }} more{{ end }}.
             Data without a backup cannot be restored.
-            First step: Add each guest to an enabled job (Datacenter > Backup). If one needs no backup, give it the tag no-backup.
+            First step: Add each guest to an enabled job (Datacenter > Backup), and turn on "Backup" for its disks.
+            If one needs no backup, give it the tag no-backup.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
 
       # The certificate of a node's web interface expires within two weeks. One that Proxmox VE is about to renew does not count.
@@ -982,6 +1031,22 @@ groups:
             {{- else }}Its clock can drift.{{ end }}
             First step: On {{ $labels.node }}, run `systemctl start {{ $labels.daemon }}`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceDown.md
+
+      # The clock of a node differs from the others. The wait is for chrony, which sets it in the first minutes after a boot.
+      - alert: NodeClockWrong
+        expr: |
+          max by (cluster, node) (
+            last_over_time(quorate_alert_fault{alert="NodeClockWrong"}[90s])
+            or last_over_time(quorate_alert_fault{alert="NodeClockWrong"}[35m]) and on (cluster, node) ALERTS{alertname="NodeClockWrong", alertstate="firing"}) > 0
+        for: 15m
+        labels: {severity: warning, subject: hardware}
+        annotations:
+          summary: The clock of node {{ $labels.node }} is wrong
+          description: >-
+            The clock of node {{ $labels.node }} differs from the others by {{ $value | humanizeDuration }}.
+            Logins can fail, and its jobs run at the wrong time.
+            First step: On {{ $labels.node }}, run `chronyc sources` to see whether it reaches a time server.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClockWrong.md
 
   - name: quorate-core-missing-data
     interval: 15s

@@ -73,6 +73,9 @@ func alertInputs() []alertInput {
 		{alert: "ContainerMemoryLow", metric: containerMemoryUsed.Name, labels: "node", ofGuest: true, delaysEnd: true},
 		{alert: "ContainerDiskNearFull", metric: containerDiskUsed.Name, labels: "node", ofGuest: true, delaysEnd: true},
 		{alert: "ContainerDiskFull", metric: containerDiskFull.Name, labels: "node", ofGuest: true},
+		{alert: "VMDiskNearFull", metric: vmDiskUsed.Name, labels: "mountpoint", ofGuest: true, delaysEnd: true},
+		{alert: "VMDiskFull", metric: vmDiskUsed.Name, labels: "mountpoint", ofGuest: true, delaysEnd: true},
+		{alert: "GuestStuck", metric: guestStuck.Name, labels: "node reason", ofGuest: true},
 
 		{alert: "VMStoppedByError", metric: vmHalted.Name, labels: "vmid status", where: isHalted, ofGuest: true},
 		{alert: "VMStoppedByError", metric: vmSilent.Name, labels: "vmid", where: isSilent, ofGuest: true},
@@ -95,6 +98,7 @@ func alertInputs() []alertInput {
 
 		{alert: "NodeMemoryLow", metric: nodeMemoryUsed.Name, labels: "node", delaysEnd: true},
 		{alert: "NodeCertificateExpires", metric: certificateExpiry.Name, labels: "node", keepsHealth: true},
+		{alert: "NodeClockWrong", metric: nodeClockError.Name, labels: "node", keepsHealth: true},
 		{alert: "NodeServiceDown", metric: serviceFailed.Name, labels: "node daemon", where: showsNowhereElse, keepsHealth: true},
 		{alert: "NodeStatusUnknown", metric: nodeStatusUnknown.Name, labels: "node", keepsHealth: true},
 		{alert: "DiskFailing", metric: diskFailing.Name, labels: "node model serial", keepsHealth: true},

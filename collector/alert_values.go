@@ -20,14 +20,14 @@ var (
 	alertValue = NewGauge("quorate_alert_value",
 		"Only for core.yaml and the dashboards. What the rule of an alert reads: [the value of another metric](exporter.md#what-the-core-reads), "+
 			"or that of health, or -1, if the alerts file excuses the object. A series has only the labels that its alert needs.",
-		"alert", "boot", "ceph_daemon", "condition", "daemon", "id", "link", "model", "name", "node", "osd_host", "peer", "pool", "pool_id",
-		"reason", "resource_pool", "serial", "source", "status", "storage", "storage_node", "tags", "target", "vmid")
+		"alert", "boot", "ceph_daemon", "condition", "daemon", "id", "link", "model", "mountpoint", "name", "node", "osd_host", "peer",
+		"pool", "pool_id", "reason", "resource_pool", "serial", "source", "status", "storage", "storage_node", "tags", "target", "vmid")
 	alertLimit = NewGauge("quorate_alert_limit",
 		"The limit for the series of quorate_alert_value with the same labels, as a ratio or in seconds. Infinite for an excused object.",
-		"alert", "id", "model", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
+		"alert", "id", "model", "mountpoint", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
 	alertFault = NewGauge("quorate_alert_fault",
 		"Only for core.yaml. quorate_alert_value of a measured value while it is beyond its limit. Else 0 or absent.",
-		"alert", "id", "model", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
+		"alert", "id", "model", "mountpoint", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
 	alertExcused = NewGauge("quorate_alert_excused",
 		"1 if the alerts file excuses QuorateDown or NodeNotMonitored for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
 		"alert", "node")
@@ -161,6 +161,7 @@ func (a AlertScrape) objectOf(in alertInput, s Series) normal.Object {
 	o.Pool = s.Label("pool")
 	o.Serial = s.Label("serial")
 	o.Service = s.Label("daemon")
+	o.MountPoint = s.Label("mountpoint")
 
 	host, _, _ := strings.Cut(s.Label("osd_host"), ".")
 	o.Node = cmp.Or(s.Label("node"), s.Label("storage_node"), s.Label("peer"), host)

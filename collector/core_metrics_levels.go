@@ -9,7 +9,7 @@ import (
 var (
 	outageLevel = NewGauge("quorate_guest_outage_level",
 		"For each guest in quorate_guest_outage_info, or with quorate_guest_down 1: 4 off, 5 to be restarted by HA, 6 restart unknown, "+
-			"7 may not restart, 8 stays off, 9 halted. Label kind matches quorate_guest_outage_disputed. "+
+			"7 may not restart, 8 stays off, 9 halted, 10 stuck. Label kind matches quorate_guest_outage_disputed. "+
 			"Label own is true if this holds also without quorum.", "node", "id", "name", "kind", "own")
 	outageDisputed = NewGauge("quorate_guest_outage_disputed",
 		"1 if this exporter knows that another one is wrong if it has the guest with this kind in quorate_guest_outage_level.", "id", "kind")
@@ -26,6 +26,7 @@ const (
 	levelMayNotRestart
 	levelStaysOff
 	levelHalted
+	levelStuck
 )
 
 // An outageKind groups the outages that the same fact of another exporter disproves.
@@ -61,6 +62,8 @@ func (s outageState) levelAndKind() (float64, outageKind) {
 		return levelStaysOff, kindLost
 	case outageHalted:
 		return levelHalted, kindHalted
+	case outageStuck:
+		return levelStuck, kindHalted
 	case outagePaused:
 		return levelHalted, kindPaused
 	case outageNotStarted:

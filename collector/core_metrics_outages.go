@@ -16,7 +16,7 @@ import (
 var (
 	guestOutage = NewGauge("quorate_guest_outage_info",
 		"1 for each guest that does not work for a reason that quorate_guest_down can lack. For a guest of a lost node, label state is "+
-			"restarting, restart_unknown, may_not_restart or stays_off. Else it is halted, paused_after_migration, off after the loss "+
+			"restarting, restart_unknown, may_not_restart or stays_off. Else it is halted, stuck, paused_after_migration, off after the loss "+
 			"of its node, an error of HA or a missed start, or not_started on a node that has had no quorum since its boot.",
 		"node", "id", "name", "state")
 	guestsKnown = NewGauge("quorate_guests_known",
@@ -33,6 +33,7 @@ const (
 	outageMayNotRestart  outageState = "may_not_restart"
 	outageStaysOff       outageState = "stays_off"
 	outageHalted         outageState = "halted"
+	outageStuck          outageState = "stuck"
 	outagePaused         outageState = "paused_after_migration"
 	outageOff            outageState = "off"
 	outageNotStarted     outageState = "not_started"
@@ -60,6 +61,9 @@ func (m *Metrics) addOutages(now time.Time, f MetricSet, tracked *faults.Tracker
 	all := outages{}
 	all.noteLost(f, tracked.Lost)
 	all.noteHalted(f)
+	for s := range f.Each(guestStuck.Name) {
+		all.note(s.Label("id"), s.Label("node"), outageStuck)
+	}
 	all.noteOffSinceLoss(now, f, tracked.Off)
 	if !f.Is(clusterQuorum.Name, 1) {
 		all.noteOffWithoutQuorum(now, f)

@@ -1,8 +1,6 @@
 package collector
 
 import (
-	"time"
-
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
@@ -62,7 +60,7 @@ func (s *Scrape) backupEvidence(node string, state cluster.State) (watch.BackupE
 	}
 
 	e := watch.BackupEvidence{Now: state.At, Tasks: *tasks, Replaced: tasks.Replaced, SeesAllNodes: len(state.Nodes) == 1}
-	e.LastBackup = func(g watch.StoredGuest) time.Time { return tasks.Stored[g] }
+	e.LastBackup = tasks.LastRun
 	if sources.NodeTime != nil {
 		e.Now = e.Now.In(sources.NodeTime().Location())
 	}

@@ -27,7 +27,7 @@ var (
 		"ceph_pool_percent_used with the name of the pool. Absent for a pool whose storage is in quorate_storage_used_ratio.", "pool")
 	guestsNotBackedUp = NewGauge("quorate_guests_not_backed_up",
 		"Number of running guests that no enabled backup job saves, without those that the tag no-backup or the alerts file excuses. "+
-			"A guest counts if its job is disabled, if it has run for a day, or if it has been without a job for a day. "+
+			"A guest counts if its job is disabled, if it has run for a day, if it has been without a job for a day, or if its last backup has no disk. "+
 			"Absent in place of 0 if the status of a guest without a job is unknown.")
 	guestNotBackedUp = NewGauge("quorate_guest_not_backed_up_info",
 		"1 for each guest that quorate_guests_not_backed_up counts.", "node", "id", "name")

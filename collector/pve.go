@@ -11,6 +11,8 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
+	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -30,10 +32,11 @@ type PVEAPI interface {
 // PVESource is the source of the collector pve.
 type PVESource struct {
 	API           PVEAPI
-	Facts         *CachedAnswers // may be nil
-	FullStateSets bool           // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
-	Remote        RemoteQuorum   // nil on a node, where corosync reports the quorum
-	Nodes         *RemoteNodes   // nil on a node; needs Remote
+	Facts         *CachedAnswers    // may be nil
+	FullStateSets bool              // export pve_lock_state for guests without a lock too, as prometheus-pve-exporter does
+	Remote        RemoteQuorum      // nil on a node, where corosync reports the quorum
+	Nodes         *RemoteNodes      // nil on a node; needs Remote
+	Guests        *guestwatch.Watch // may be nil
 
 	Silences *faults.Silences // if it is nil, the old values of a silent node are exported until Proxmox VE drops them
 }
@@ -70,6 +73,9 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics, open *faults.Open) 
 		s.Nodes.collect(ctx, m, d, err == nil, open)
 	}
 	d.resources = m.silent.OmitOldValues(d.resources)
+	if err == nil {
+		m.resources = d.resources
+	}
 
 	answered := len(d.status.Nodes) > 0 || len(d.resources) > 0
 	// Export the cached facts only while the API answers. Otherwise they may be outdated.
@@ -118,6 +124,9 @@ type PVENodeSource struct {
 	Processes func(context.Context) (map[pve.GuestID]bool, error)
 	// CertificateEnd returns when the certificate of this node expires, or the zero time. It may be nil.
 	CertificateEnd func() time.Time
+	// Load returns that of this node, or nil. ClockError returns how far its clock is from the others. Both may be nil.
+	Load       func() *nodefacts.Load
+	ClockError func() (_ time.Duration, isKnown bool)
 }
 
 // PVENodeSpec returns the collector of this node's onboot settings, replication jobs and subscription.

@@ -71,7 +71,7 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 	{metricname.PVEDiskSizeBytes, func(r *pve.Resource) reading { return pveInt(r.MaxDisk) },
 		"Size of the storage, of the node's root file system or of the guest's boot disk."},
 	{metricname.PVEDiskUsageBytes, func(r *pve.Resource) reading { return pveInt(r.Disk) },
-		"Used part of pve_disk_size_bytes. Always 0 for VMs, because Proxmox VE does not read their file systems."},
+		"Used part of pve_disk_size_bytes. Always 0 for VMs: see quorate_guest_filesystem_used_bytes."},
 	{metricname.PVEUptimeSeconds, func(r *pve.Resource) reading { return pveInt(r.Uptime) },
 		"Time since the node or guest was started."},
 	{"pve_network_transmit_bytes_total", func(r *pve.Resource) reading { return pveInt(r.NetOut) },

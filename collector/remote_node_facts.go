@@ -21,6 +21,7 @@ func (r *RemoteNodes) collectNodeFacts(m *Metrics, d pveData, isCurrent bool) {
 	}
 
 	m.remote.services = r.Facts.Services.Recent()
+	m.remote.loads = r.Facts.Loads()
 	m.remote.hangs = r.Facts.Hangs()
 	m.remote.factFailures = r.Facts.Failures(r.URLs.BadURLs() != nil)
 	m.remote.unknownDisks = r.Facts.WithUnknownDisks()

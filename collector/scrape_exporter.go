@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -162,6 +163,7 @@ type Scrape struct {
 	// The next fields are set when the scrape is gathered.
 	gatheredAt  time.Time
 	faults      faults.TrackerResult
+	inside      guestwatch.View
 	conclusions Metrics             // the derived and the judged metrics
 	quorumAt    time.Time           // see cluster.State
 	lastAnswer  *cluster.LastAnswer // see cluster.State
@@ -321,6 +323,8 @@ func (s *Scrape) derived(f MetricSet, d demand) (m Metrics) {
 		s.addOverdueBackups(&m, state)
 		s.addStoredBackups(&m, state)
 		m.addHeadroom(state)
+		s.addInside(&m, f, state)
+		s.addLoadsAndClocks(&m, state)
 		m.addGuestsNotBackedUp(withSpares)
 		e.guests.Store(new(s.faults.Guests))
 	}

@@ -73,6 +73,7 @@ type Metrics struct {
 	processes map[pve.GuestID]bool // of the collector pve-node
 	daemons   []bootwatch.Daemon   // of the collector boot
 	silent    faults.SilentNodes   // of the collector pve
+	resources []pve.Resource       // of the collector pve; nil unless all were read
 	osdUpFrom map[string]float64   // of the collector ceph
 
 	replications map[string][]pve.ReplicationJob // of the collector pve-node or pve; it has each node whose jobs are known
@@ -115,6 +116,9 @@ func (m *Metrics) merge(other Metrics) {
 	}
 	if other.processes != nil {
 		m.processes = other.processes
+	}
+	if other.resources != nil {
+		m.resources = other.resources
 	}
 	if other.silent != nil {
 		m.silent = other.silent

@@ -26,8 +26,8 @@ type Reduction struct {
 	// SeenStates leaves out the series of each state that an HA guest or a Ceph daemon has not had since the exporter started. These series
 	// would always be 0.
 	SeenStates bool
-	// NoUsage leaves out numbers that only dashboards show: CPU, memory, disk, network and HA settings of guests, weight and
-	// PGs of OSDs.
+	// NoUsage leaves out numbers that only dashboards show: CPU, memory, disk, network, pressure, file systems and HA settings of
+	// guests, weight and PGs of OSDs.
 	NoUsage bool
 }
 
@@ -133,8 +133,9 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 		for _, f := range slices.Concat(pveNumbers.families, haServiceNumbers.families) {
 			facts.omit(f, Series.isOfGuest)
 		}
-		facts.omitAll(cephOSDWeight)
-		facts.omitAll(cephOSDNumPG)
+		for _, f := range []*Family{cephOSDWeight, cephOSDNumPG, guestFileSystemUsed, guestFileSystemSize, guestPressure} {
+			facts.omitAll(f)
+		}
 	}
 	return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return len(f.Metric) == 0 })
 }

@@ -49,6 +49,9 @@ func (s *Scrape) assembleState(f MetricSet, at time.Time, use stateUse) (state c
 	}
 
 	s.faults.AddTo(&state)
+	state.Inside = s.inside.Inside
+	state.Stuck = f.stuckGuests()
+	state.ClockErrors = f.clockErrors()
 	state.QuorumAt = s.quorumAt
 	omitRareFlaps(state, f)
 	if state.Remote {

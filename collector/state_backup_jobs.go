@@ -29,7 +29,24 @@ func (s *Scrape) guestsWithoutJob(f MetricSet) map[int]bool {
 	if len(*uncovered) > 0 {
 		uptimes = f.By(metricname.PVEUptimeSeconds, "id")
 	}
-	return followGuestsWithoutJob(open, *uncovered, uptimes)
+	all := followGuestsWithoutJob(open, *uncovered, uptimes)
+	for _, label := range s.guestsWithoutDisks() {
+		if id, isGuest := pve.ParseGuestID(label); isGuest {
+			all[id.VMID] = true
+		}
+	}
+	return all
+}
+
+// guestsWithoutDisks returns the IDs of the guests of which the last backup has saved only the configuration.
+func (s *Scrape) guestsWithoutDisks() []string {
+	switch {
+	case s.metrics.remote != nil:
+		return s.metrics.remote.GuestsWithoutDisks()
+	case s.metrics.tasks != nil:
+		return s.metrics.tasks.GuestsWithoutDisks()
+	}
+	return nil
 }
 
 // followGuestsWithoutJob returns the VMIDs in uncovered that are not new. The uptime of a guest begins again with each start and each

@@ -36,6 +36,7 @@ func guestsAndNodes() Dashboard {
 				guestTrafficGraph("Network of guests", "Received and sent data", "pve_network_receive_bytes_total", "pve_network_transmit_bytes_total"),
 				guestTrafficGraph("Disks of guests", "Read and written data", "pve_disk_read_bytes_total", "pve_disk_written_bytes_total"),
 			}},
+			fileSystemRow(),
 			{Title: "Storages and backups", Panels: []Panel{
 				storageTable(),
 				graph("Use of storages", "The used share of each storage, on the node where it is the highest."+aboutDefaultLine, "percentunit",
@@ -100,7 +101,7 @@ or 0 * group by (cluster) (pve_not_backed_up_total{CLUSTER})`).runbooks("GuestNo
 
 func guestTable() Panel {
 	const about = "All guests with their resource usage, those that are down first. " +
-		"Proxmox VE knows how full the root disk of a container is, but not the disk of a VM. Size: of that disk. Task OK: the age of the last backup task that saved it. " + aboutDownWords
+		"The used disk is the root disk of a container. VMs have the row File systems in VMs. Size: of that disk. Task OK: the age of the last backup task that saved it. " + aboutDownWords
 	setting := func(expr string) string {
 		return `max by (cluster, id) (` + expr + ` and on (cluster, id) ` + chosenGuests + `)`
 	}

@@ -27,13 +27,15 @@ func downWords() []Word {
 		{7, "may not restart", red, "NodeDown"},
 		{8, "stays off", red, "NodeDown"},
 		{9, "halted", red, "VMStoppedByError"},
+		{10, "stuck", red, "GuestStuck"},
 	}
 }
 
 // aboutDownWords explains downWords.
 const aboutDownWords = "For a guest of a lost node, the state is what happens next. to be restarted by HA: on another node. " +
 	"stays off: nothing starts it before its node is back. A node that is only cut off can still run it. " +
-	"off: no task has stopped it. halted: QEMU hangs or has stopped it after an error, or a migration has left it paused."
+	"off: no task has stopped it. halted: QEMU hangs or has stopped it after an error, or a migration has left it paused. " +
+	"stuck: it hangs, is frozen, sleeps, or waits for a lock."
 
 // guestsOverview has the lowest quorate_guests_overview of each cluster. It is 0 if a target does not answer, or lacks that metric.
 const guestsOverview = `min by (cluster) (up{CLUSTER, job="proxmox"} * quorate_guests_overview or 0 * up{CLUSTER, job="proxmox"})`

@@ -264,6 +264,9 @@ func fixedIDs() map[string]map[uint32]panelName {
 			31: {rowKind, "Traffic of guests"},
 			32: {rowKind, "RAID and temperatures"},
 			33: {Table, "Stored backups"},
+			34: {rowKind, "File systems in VMs"},
+			35: {Table, "File systems"},
+			36: {Table, "VMs that are not seen"},
 		},
 		uidSelf: {
 			1:  {rowKind, "Current state"},

@@ -48,7 +48,7 @@ groups:
         expr: |-
           max by (
             cluster, severity, alertname, node, link, ceph_daemon, id,
-            boot, check, chip, collector, daemon, device, device_class, flag, job, network, pool, sensor, serial, source, storage, type
+            boot, check, chip, collector, daemon, device, device_class, flag, job, mountpoint, network, pool, sensor, serial, source, storage, type
           ) (
             label_replace(label_replace(label_replace(
               quorate:alert:since{severity=~"critical|warning"}
@@ -230,6 +230,9 @@ groups:
               or
               quorate:alert:since{alertname="ContainerDiskNearFull"}
               and on (cluster, id) quorate:alert:since{alertname="ContainerDiskFull"}
+              or
+              quorate:alert:since{alertname="VMDiskNearFull"}
+              and on (cluster, id, mountpoint) quorate:alert:since{alertname="VMDiskFull"}
               or
               quorate:alert:since{alertname="StorageNearFull"}
               and on (cluster, node, storage) quorate:alert:since{alertname="StorageFull"}

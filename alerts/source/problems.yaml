@@ -46,7 +46,7 @@ groups:
         expr: |
           max by (
             cluster, severity, alertname, node, link, ceph_daemon, id,
-            boot, check, chip, collector, daemon, device, device_class, flag, job, network, pool, sensor, serial, source, storage, type
+            boot, check, chip, collector, daemon, device, device_class, flag, job, mountpoint, network, pool, sensor, serial, source, storage, type
           ) (
             label_replace(label_replace(label_replace(
               quorate:alert:since{severity=~"critical|warning"}

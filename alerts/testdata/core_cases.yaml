@@ -452,6 +452,22 @@ cases:
       ContainerDiskFull{node="pve2", id="lxc/201", name="dns"}: 5m
       CephPoolNearFull{pool="k8s"}: 15m
 
+  - name: file systems in VMs fill up, guests are stuck, and a clock is wrong
+    remote: true
+    series:
+      - 1 quorate_vm_disk_used_ratio{node="pve2", id="qemu/100", name="mail", mountpoint="/"} = 0.85
+      - 1 quorate_vm_disk_used_ratio{node="pve2", id="qemu/100", name="mail", mountpoint="/var"} = 0.99
+      - 1 quorate_guest_stuck_seconds{node="pve1", id="qemu/101", name="web", reason="frozen"} = 120
+      - 1 quorate_guest_stuck_seconds{node="pve1", id="lxc/200", name="build", reason="lock"} = 7200
+      - 1 quorate_node_clock_error_seconds{node="pve1"} = 20
+      - 1 quorate_node_clock_error_seconds{node="pve3"} = 600
+    fires:
+      VMDiskNearFull{id="qemu/100", name="mail", mountpoint="/var"}: 15m
+      VMDiskFull{id="qemu/100", name="mail", mountpoint="/var"}: 0s
+      GuestStuck{node="pve1", id="qemu/101", name="web", reason="frozen"}: 0s
+      GuestStuck{node="pve1", id="lxc/200", name="build", reason="lock"}: 0s
+      NodeClockWrong{node="pve3"}: 15m
+
   - name: values around their thresholds end no alert
     remote: true
     series:

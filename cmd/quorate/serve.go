@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/clib"
 	"github.com/quorate/quorate/internal/source/corosync"
@@ -145,6 +146,8 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("pve.node", "Set the name of this node (default: the host name).").PlaceHolder("NAME").StringVar(&p.Node)
 	c.Flag("collector.pve.full-state-sets", "Export all series of pve_lock_state for each guest, as prometheus-pve-exporter does.").BoolVar(&p.FullSets)
 	c.Flag("pve.skip-smart", "With only a token, do not read the health and the wear of disks. That read wakes sleeping disks twice a day.").BoolVar(&p.SkipsSMART)
+	c.Flag("pve.guest-agents", "Ask the agents of VMs for their file systems and their state: auto, on or off. auto asks only on nodes with qemu-server 9.2.22 or newer, because a request can make the thaw of a backup fail with an older one.").
+		Default(string(guestwatch.Auto)).EnumVar((*string)(&p.GuestAgents), string(guestwatch.Auto), string(guestwatch.On), string(guestwatch.Off))
 	c.Flag("pbs.token-file", "Check the backups on Proxmox Backup Server with the tokens in this file. Each line has a server, as its storage names it, and USER@REALM!NAME=SECRET.").
 		Default(exporter.DefaultPBSTokenFile).IsSetByUser(&f.PBS.TokenGiven).StringVar(&f.PBS.TokenFile)
 	c.Flag("pve.dropin.config", "Serve /pve with this pve.yml of prometheus-pve-exporter. Its environment variables PVE_USER, PVE_PASSWORD and so on work too.").PlaceHolder("FILE").StringVar(&p.DropinConfig)

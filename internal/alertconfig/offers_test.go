@@ -63,6 +63,21 @@ func TestAnItemNamesAnObjectOnOneNode(t *testing.T) {
 	}
 }
 
+func TestAnItemNamesAFileSystemInOneVM(t *testing.T) {
+	s := readSettings(t, `alerts: {VMDiskFull: {except: {mountPoints: [/data in 100, /boot, 'D:\ in 101']}}}`)
+	for o, want := range map[normal.Object]bool{
+		{VMID: 100, MountPoint: "/data"}: true,
+		{VMID: 101, MountPoint: "/data"}: false,
+		{VMID: 100, MountPoint: "/"}:     false,
+		{VMID: 102, MountPoint: "/boot"}: true,
+		{VMID: 101, MountPoint: `D:\`}:   true,
+	} {
+		if got := s.Excuses("VMDiskFull", o); got != want {
+			t.Errorf("%+v is excused: %t", o, got)
+		}
+	}
+}
+
 func TestAnOfferNamesTheLineToChange(t *testing.T) {
 	pool := normal.Warning{Alert: "ZFSPoolDegraded", Objects: []normal.Object{{Node: "pve1", Pool: "rpool"}}}
 	disk := normal.Warning{Alert: "ContainerDiskNearFull", Objects: []normal.Object{{VMID: 205, Tags: "cache"}}, Used: 0.95, Full: 0.98}

@@ -16,7 +16,9 @@ import (
 	"github.com/quorate/quorate/internal/exporter/pvepage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
 	"github.com/quorate/quorate/internal/pve/hawatch"
+	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -36,7 +38,8 @@ type PVEConfig struct {
 	Etc          string   // mount point of pmxcfs; if it does not exist, this machine is not a node
 	Node         string   // name of this node; default: the short host name
 	SkipsSMART   bool     // a remote exporter does not read the health of disks
-	FullSets     bool     // export each possible state of pve_lock_state, as prometheus-pve-exporter does
+	GuestAgents  guestwatch.Mode
+	FullSets     bool // export each possible state of pve_lock_state, as prometheus-pve-exporter does
 
 	DropinConfig  string // pve.yml of prometheus-pve-exporter
 	DropinTargets []string
@@ -100,6 +103,10 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	if on("pve") {
 		statusOwner = "pve"
 		s.PVE = &collector.PVESource{API: sizedAPI{client, limitMemory}, Facts: facts, FullStateSets: f.FullSets, Silences: faults.NewSilences(time.Now)}
+		if local, isOnNode := s.Services.(*nodefacts.Local); isOnNode {
+			s.guestAgents = f.GuestAgents
+			s.watchGuests(local.Reader, log)
+		}
 	}
 	s.Statuses[statusOwner] = append(s.Statuses[statusOwner], client.Status)
 	return nil

@@ -112,6 +112,7 @@ func (f *Config) openRemote(ctx context.Context, s *Sources, root *privsep.Clien
 	}
 
 	s.skipsSMART = f.PVE.SkipsSMART
+	s.guestAgents = f.PVE.GuestAgents
 	s.ReadThroughAPI(cluster, on, log)
 	if s.PVE != nil {
 		s.PVE.API = sizedAPI{cluster, limitRemoteMemory}
@@ -137,6 +138,7 @@ func (s *Sources) ReadThroughAPI(cluster *remoteapi.Cluster, on func(collector s
 		nodes := nodefacts.NewCluster(cluster, !s.skipsSMART, time.Now, log)
 		s.Loop(nodes.Run)
 		s.PVE.Nodes.Facts = nodes
+		s.watchGuests(nodes.Reader, log)
 		hasBadURL := func() bool { return cluster.BadURLs() != nil }
 		s.Statuses["pve"] = append(s.Statuses["pve"], nodes.Statuses(hasBadURL)...)
 	}

@@ -27,5 +27,7 @@ func (s *Sources) openServices(client *pve.Client, log *slog.Logger) {
 	s.Loop(local.Run)
 	if s.PVENode != nil {
 		s.PVENode.CertificateEnd = local.CertificateEnd
+		s.PVENode.Load = local.Load
+		s.PVENode.ClockError = local.ClockError
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 	"github.com/quorate/quorate/internal/source/ceph"
@@ -59,6 +60,7 @@ type Sources struct {
 
 	skipsSMART     bool
 	skipsNodeFacts bool
+	guestAgents    guestwatch.Mode
 }
 
 // Loop adds a background function, which Start runs. run should return when its context ends. If it returns an error, the program ends.

@@ -269,6 +269,8 @@ func (o guestOutage) reasonText(guests string) string {
 		return fmt.Sprintf("%s on %s ended without a task, as in a crash", guests, node)
 	case halted:
 		return fmt.Sprintf("%s on %s hung, or was stopped by an error", guests, node)
+	case stuck:
+		return fmt.Sprintf("%s on %s hung, slept, or stayed frozen or locked", guests, node)
 	case pausedByMigration:
 		return fmt.Sprintf("%s on %s stayed paused after a migration", guests, node)
 	}

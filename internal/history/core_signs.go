@@ -28,6 +28,7 @@ const (
 	killedForMemory
 	endedWithoutTask
 	halted
+	stuck
 	pausedByMigration
 	notRunning // it should run; it has crashed, or was not started
 )
@@ -100,6 +101,8 @@ func reasonOfState(state string) outageReason {
 		return lostWithNode
 	case "halted":
 		return halted
+	case "stuck":
+		return stuck
 	case "paused_after_migration":
 		return pausedByMigration
 	}

@@ -24,7 +24,7 @@ func Offered() []string {
 	return []string{
 		"CephPoolNearFull", "ContainerDiskNearFull", "ContainerMemoryLow", "DiskDamaged", "DiskFailing", "DiskHealthUnknown", "DiskWearOut",
 		"GuestNotBackedUp", "HALRMDead", "NodeMemoryLow", "NodeNotBack", "NodeNotMonitored", "NodeServiceDown",
-		"RAIDArrayDegraded", "StorageNearFull", "StorageUnavailable", "ThinPoolMetadataNearFull", "ZFSPoolDegraded",
+		"RAIDArrayDegraded", "StorageNearFull", "StorageUnavailable", "ThinPoolMetadataNearFull", "VMDiskNearFull", "ZFSPoolDegraded",
 	}
 }
 
@@ -76,6 +76,9 @@ func (s Settings) Offer(w Warning) Offer {
 func selectorOf(alert string, o Object) (Selector, bool) {
 	kind := KindsOf(alert)[0]
 	one := Selector{Kind: kind, Name: o.NameAs(kind)}
+	if kind == MountPoints {
+		one.Guest = o.NameAs(Guests)
+	}
 	if kind.CanBeOnNode() && Nodes.LabelIn(alert) != "" {
 		one.Node = o.Node
 		if o.Node == "" && kind != Storages {

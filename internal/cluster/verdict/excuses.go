@@ -56,6 +56,8 @@ func objectOf(s cluster.State, p cluster.Problem) normal.Object {
 		o.Serial = serialOf(s, p)
 	case normal.Services.LabelIn(code) != "":
 		o.Service = p.Object
+	case normal.MountPoints.LabelIn(code) != "":
+		o.MountPoint = p.Object
 	}
 	return o
 }

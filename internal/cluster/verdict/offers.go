@@ -108,6 +108,8 @@ func fullAbove(s cluster.State, code cluster.Code, o normal.Object) float64 {
 		if !s.Excuses(cluster.ContainerDiskFull, o) {
 			limit = s.Headroom.ContainerDisks[o.VMID].FullAbove()
 		}
+	case cluster.VMDiskNearFull:
+		limit = s.Normal.Limit(string(cluster.VMDiskFull), o)
 	case cluster.ThinPoolMetadataNearFull: // also if that alert is off, because no threshold can be higher
 		full, _ := normal.LimitOf(string(cluster.ThinPoolMetadataFull))
 		limit = full.Base()

@@ -11,7 +11,8 @@ import (
 
 // headroomRisks returns the risks of what is about to run out, or has no protection.
 func headroomRisks(s cluster.State) []cluster.Problem {
-	return slices.Concat(agentRisks(s), memoryRisks(s), containerRisks(s), poolSpaceRisks(s), certificateRisks(s), backupJobRisks(s))
+	return slices.Concat(agentRisks(s), memoryRisks(s), containerRisks(s), fileSystemFindings(s, cluster.Warning), poolSpaceRisks(s),
+		certificateRisks(s), clockRisks(s), backupJobRisks(s))
 }
 
 // agentRisks leaves out a node whose pvestatd is silent too. Both report through pve-cluster, which is then the likely cause.
@@ -109,6 +110,22 @@ func certificateRisks(s cluster.State) (all []cluster.Problem) {
 			p.Text = name + " expires in " + human.Duration(left)
 		}
 		all = append(all, p)
+	}
+	return all
+}
+
+func clockRisks(s cluster.State) (all []cluster.Problem) {
+	for _, n := range s.Nodes {
+		off := s.ClockErrors[n.Name]
+		if s.Normal.IsPassed(string(cluster.NodeClockWrong), normal.Object{Node: n.Name}, off.Seconds()) {
+			all = append(all, cluster.Problem{
+				Code:     cluster.NodeClockWrong,
+				Severity: cluster.Warning,
+				Subject:  n.Name,
+				Text:     "the clock of " + n.Name + " differs from the others by " + human.Duration(off),
+				Next:     "logins can fail, and its jobs run at the wrong time",
+			})
+		}
 	}
 	return all
 }

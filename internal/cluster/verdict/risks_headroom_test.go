@@ -82,6 +82,10 @@ func TestEarlyWarningsAreRisks(t *testing.T) {
 		{"a certificate", changes{func(s *cluster.State) { s.At = s.At.Add(10 * 24 * time.Hour) }}, []string{
 			"the certificate of pve1 expires in 5d 0h",
 		}},
+		{"a wrong clock", changes{func(s *cluster.State) { s.ClockErrors = map[string]time.Duration{"pve1": 10 * time.Minute} }}, []string{
+			"the clock of pve1 differs from the others by 10m 0s; logins can fail, and its jobs run at the wrong time",
+		}},
+		{"a clock that is nearly right", changes{func(s *cluster.State) { s.ClockErrors = map[string]time.Duration{"pve1": 20 * time.Second} }}, nil},
 		{"an expired certificate", changes{func(s *cluster.State) { s.At = s.At.Add(20 * 24 * time.Hour) }}, []string{
 			"the certificate of pve1 has expired",
 		}},

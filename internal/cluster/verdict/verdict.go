@@ -80,7 +80,7 @@ func ownProblems(s cluster.State) []cluster.Problem {
 			answerProblems(s), cephProblems(s))
 	}
 	return slices.Concat(all, nodeProblems(s), answerProblems(s), haProblems(s), guestProblems(s), statusProblems(s),
-		cephProblems(s), storageProblems(s), containerProblems(s), linkProblems(s))
+		cephProblems(s), storageProblems(s), containerProblems(s), fileSystemFindings(s, cluster.Critical), stuckProblems(s), linkProblems(s))
 }
 
 // lossCauses returns the problems that reduce the redundancy of the cluster, and so can be why it does not survive the loss of a node.

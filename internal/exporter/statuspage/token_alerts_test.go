@@ -42,7 +42,7 @@ func tokenCoverage(t *testing.T) map[cluster.Code]coverage {
 		QuorateExporterOpen QuorateSourceDown QuorateTokenExpires ReplicationFailed StorageFull StorageNearFull StorageUnavailable VMPausedAfterMigration
 		VMStoppedByError CephPoolNearFull ContainerDiskNearFull ContainerMemoryLow GuestNotBackedUp HALRMDead NodeCertificateExpires
 		GuestBackupCorrupt GuestBackupMissing
-		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded
+		NodeMemoryLow DiskFailing DiskWearOut NodeServiceDown ThinPoolMetadataNearFull ZFSPoolDegraded GuestStuck NodeClockWrong VMDiskFull VMDiskNearFull
 		CephNoActiveMgr CephObjectsUnfound CephOSDFlapping CephPoolFull ContainerDiskFull ThinPoolMetadataFull ZFSPoolUnavailable`) {
 		add(coverage{alert: code}, code)
 	}

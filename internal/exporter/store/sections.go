@@ -27,6 +27,7 @@ const (
 	alertsFile   = "alertsFile"
 	lastAnswer   = "lastAnswer"
 	alertPath    = "alertPath"
+	guestWatch   = "guests"
 )
 
 // A restorable is a part that exists before its state is read. After an error of Restore, it must work without that state.
@@ -54,6 +55,9 @@ func (s *Store) Continue(src *collector.Sources, now func() time.Time) error {
 
 	if api.Silences != nil {
 		errs = append(errs, s.keep(silences, api.Silences))
+	}
+	if api.Guests != nil {
+		errs = append(errs, s.keep(guestWatch, api.Guests))
 	}
 	if api.Nodes != nil {
 		src.LastAnswers = &collector.LastAnswers{}

@@ -359,6 +359,10 @@ var faults = []fault{
 		name:  "the root disk of a container is full",
 		fires: []string{`ContainerDiskFull{node="pve1",id="lxc/200"}`, `ContainerDiskNearFull{node="pve1",id="lxc/200"}`},
 		told:  []string{"ContainerDiskFull"},
+	}, {
+		name:  "a file system in a VM is full",
+		fires: []string{`VMDiskFull{node="pve1",id="qemu/100",mountpoint="/"}`, `VMDiskNearFull{node="pve1",id="qemu/100",mountpoint="/"}`},
+		told:  []string{"VMDiskFull"},
 	},
 	{
 		name:  "a storage is full",

@@ -71,6 +71,7 @@ func TestAValueNearItsLimitIsOneWarning(t *testing.T) {
 		"NodeMemoryLow":         `1 quorate_node_memory_used_ratio{node="pve1"} = `,
 		"ContainerMemoryLow":    `1 quorate_container_memory_used_ratio` + ofContainer,
 		"ContainerDiskNearFull": `1 quorate_container_disk_used_ratio` + ofContainer,
+		"VMDiskNearFull":        `1 quorate_vm_disk_used_ratio{node="pve1", id="qemu/100", name="db", mountpoint="/"} = `,
 		"CephPoolNearFull":      `1 quorate_ceph_pool_used_ratio{pool="k8s"} = `,
 	} {
 		play := func(title string, c coreCase, checks ...coreCheck) {

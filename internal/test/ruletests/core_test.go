@@ -106,6 +106,7 @@ GuestBackupOld warning backups id storage
 GuestDown critical guests id name
 GuestNotBackedUp warning backups
 GuestStorageLost critical backups
+GuestStuck critical guests id name node reason
 HAFailoverFailed critical ha id node
 HALRMDead warning ha node
 HAManagerDead critical ha
@@ -114,6 +115,7 @@ MigrationLongPause warning migration id vmid
 MigrationNotConverging warning migration id vmid
 MonitoringDiskNearFull warning exporter
 NodeCertificateExpires warning exporter node
+NodeClockWrong warning hardware node
 NodeClusterServiceDown critical quorum node
 NodeDown critical quorum node
 NodeMemoryLow warning hardware node
@@ -136,6 +138,8 @@ StorageNearFull warning backups node storage
 StorageUnavailable warning backups storage
 ThinPoolMetadataFull critical hardware node pool
 ThinPoolMetadataNearFull warning hardware node pool
+VMDiskFull critical guests id mountpoint name
+VMDiskNearFull warning guests id mountpoint name
 VMPausedAfterMigration critical migration id vmid
 VMStoppedByError critical migration id status vmid
 ZFSPoolDegraded warning hardware node pool

@@ -20,7 +20,7 @@ const normalHeading = "\n## If this is normal here\n"
 
 // exampleWarning has a name for each kind of object. A used share is 1 % above its default limit.
 func exampleWarning(alert string) normal.Warning {
-	o := normal.Object{VMID: 100, Storage: "STORAGE", Pool: "POOL", Serial: "SERIAL", Service: "SERVICE", Node: "NODE"}
+	o := normal.Object{VMID: 100, Storage: "STORAGE", Pool: "POOL", Serial: "SERIAL", Service: "SERVICE", MountPoint: "/MOUNTPOINT", Node: "NODE"}
 	w := normal.Warning{Alert: alert, Objects: []normal.Object{o}}
 	if limit, has := normal.LimitOf(alert); has {
 		w.Used = limit.Base() + 0.01
@@ -31,6 +31,8 @@ func exampleWarning(alert string) normal.Warning {
 		w.Full = cluster.ContainerDisk{Size: 1}.FullAbove() // on ext4
 	case "StorageNearFull":
 		w.Full = normal.Settings{}.Limit("StorageFull", o)
+	case "VMDiskNearFull":
+		w.Full = normal.Settings{}.Limit("VMDiskFull", o)
 	case "ThinPoolMetadataNearFull":
 		w.Full = normal.Settings{}.Limit("ThinPoolMetadataFull", o)
 	}

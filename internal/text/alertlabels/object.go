@@ -118,6 +118,10 @@ func Object(alert string) []string {
 		return []string{"pool"}
 	case "ThinPoolMetadataNearFull":
 		return []string{"pool"}
+	case "VMDiskFull":
+		return []string{"mountpoint"}
+	case "VMDiskNearFull":
+		return []string{"mountpoint"}
 	case "ZFSPoolDegraded":
 		return []string{"pool"}
 	case "ZFSPoolErrors":
@@ -205,6 +209,8 @@ func About(alert string) []string {
 		return []string{"node", "id"}
 	case "GuestStorageLost":
 		return []string{"node"}
+	case "GuestStuck":
+		return []string{"node", "id"}
 	case "HAFailoverDisarmed":
 		return []string{"id"}
 	case "HAFailoverFailed":
@@ -252,6 +258,8 @@ func About(alert string) []string {
 	case "NodeAway":
 		return []string{"node"}
 	case "NodeCertificateExpires":
+		return []string{"node"}
+	case "NodeClockWrong":
 		return []string{"node"}
 	case "NodeClusterServiceDown":
 		return []string{"node"}
@@ -315,6 +323,10 @@ func About(alert string) []string {
 		return []string{"node"}
 	case "ThinPoolMetadataNearFull":
 		return []string{"node"}
+	case "VMDiskFull":
+		return []string{"node", "id"}
+	case "VMDiskNearFull":
+		return []string{"node", "id"}
 	case "VMPausedAfterMigration":
 		return []string{"vmid"}
 	case "VMStoppedByError":
