@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
@@ -106,6 +107,17 @@ func objectOfferCases() []offerCase {
 	}
 }
 
+func fileSystemOfferCases() []offerCase {
+	at := func(id, mountPoint string, percent int) objectFault {
+		return usedAt("VMDiskNearFull "+id+" "+mountPoint, id+" "+mountPoint, percent)
+	}
+	return []offerCase{{
+		known:      at("qemu/100", "/data", 91),
+		neighbours: []objectFault{at("qemu/101", "/data", 91), at("qemu/100", "/", 91)},
+		worse:      []objectFault{at("qemu/100", "/data", 96)},
+	}}
+}
+
 func nodeOfferCases() []offerCase {
 	deadAgent := func(node string) objectFault {
 		return objectFault{"HALRMDead " + node, func(r *offerRun) { r.breakUnit(r.nodeNamed(node), unitLRM, unitDead) }}
@@ -145,6 +157,7 @@ func TestEachOfferEndsItsWarningAndHidesNoNeighbour(t *testing.T) {
 	}{
 		"objects": {rowCluster{containers: true, ceph: true, idle: true}, objectOfferCases()},
 		"nodes":   {rowCluster{large: true, idle: true}, nodeOfferCases()},
+		"VMs":     {rowCluster{idle: true}, fileSystemOfferCases()},
 	} {
 		for _, c := range group.cases {
 			tested = append(tested, alertNameOf(c.known.alert))
@@ -270,7 +283,10 @@ func (r *offerRun) exporterOf(f objectFault) *collector.Exporter {
 		return r.exporters.(*tokenExporter).token.exporter
 	}
 	for _, h := range e.sequence.hosts {
-		if h.exporter != nil && strings.Contains(f.alert, h.self.name) {
+		isOfVM := func(g *guest) bool {
+			return g.node == h.self && g.kind == pve.KindVM && strings.Contains(f.alert, g.id())
+		}
+		if h.exporter != nil && (strings.Contains(f.alert, h.self.name) || slices.ContainsFunc(r.guests, isOfVM)) {
 			return h.exporter.Exporter
 		}
 	}
@@ -280,7 +296,7 @@ func (r *offerRun) exporterOf(f objectFault) *collector.Exporter {
 func (r *offerRun) problemOf(f objectFault) (cluster.Problem, bool) {
 	s, _ := r.exporterOf(f).Scrape(r.t.Context(), collector.Filter{}).State(r.clock(r.now))
 	found := verdict.Of(s)
-	words := strings.Fields(strings.ReplaceAll(f.alert, "lxc/", "ct:"))
+	words := strings.Fields(strings.NewReplacer("lxc/", "ct:", "qemu/", "vm:").Replace(f.alert))
 	for _, p := range slices.Concat(found.Problems, found.Risks) {
 		lacks := func(word string) bool { return !strings.Contains(p.Object+" "+p.Sentence(), word) }
 		if shows(p, words[0]) && !slices.ContainsFunc(words[1:], lacks) {
@@ -334,7 +350,7 @@ func (r *offerRun) offerOfRunbook(f objectFault) string {
 	}
 
 	name := strings.TrimPrefix(words[len(words)-1], "lxc/")
-	names := strings.NewReplacer("NODE", words[1], "POOL", name, "STORAGE", name, "SERIAL", name, "SERVICE", name, "[100]", "["+name+"]")
+	names := strings.NewReplacer("NODE", words[1], "POOL", name, "STORAGE", name, "SERIAL", name, "SERVICE", name, "/MOUNTPOINT", name, "[100]", "["+name+"]")
 	return names.Replace(runbookLines.FindStringSubmatch(string(page))[1])
 }
 

@@ -25,6 +25,8 @@ type headroom struct {
 	isNearlyFull       bool      // the local storages and the metadata of the thin pools
 	hasDegradedPools   bool      // those of ZFS that are online
 
+	inside insideFaults
+
 	tags, resourcePool string // of all guests
 
 	objects *objectStates // replaces the storages, pools and disks; it can be nil
@@ -37,6 +39,7 @@ const (
 )
 
 func (h *headroom) useUp(all []pve.Resource) {
+	h.inside.setStatus(all)
 	if h.objects != nil {
 		h.objects.setUse(all)
 	}
@@ -71,6 +74,9 @@ func (h *headroom) certificateEnd() time.Time {
 
 // amend changes an answer to a token.
 func (h *headroom) amend(request string, answer any) any {
+	if changed, isInside := h.amendInside(request, answer); isInside {
+		return changed
+	}
 	if h.objects != nil {
 		return h.objects.amend(request, answer)
 	}

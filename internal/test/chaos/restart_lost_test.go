@@ -71,6 +71,7 @@ func (l *lostAnswers) of(request string) error {
 	defer l.mu.Unlock()
 
 	isSlow := slices.ContainsFunc([]string{"/disks/", "/services/", "/rrddata"}, func(part string) bool { return strings.Contains(request, part) })
+	isSlow = isSlow || isAboutVMs(request)
 	if l.failed == nil || l.failed[request] || isSlow && !slices.Contains(l.slowReads, request) {
 		return nil
 	}

@@ -88,7 +88,7 @@ func TestRebootsInARowAreNoFaultThatComesAndGoes(t *testing.T) {
 }
 
 func recurringCases() []shapeCase {
-	return slices.Concat(recurringNodeCases(), recurringCephCases(), recurringGuestCases(), recurringStorageCases())
+	return slices.Concat(recurringNodeCases(), recurringCephCases(), recurringGuestCases(), recurringStorageCases(), recurringInsideCases())
 }
 
 // restartCaseNamed returns a case of the restarts, with other alerts if some are given.
@@ -269,6 +269,7 @@ func alertsThatDoNotRecur() []missingCase {
 		{"StorageUnavailable", tokenWay, "the API shows a storage as available for 5 minutes after each moment in which it has worked"},
 		{"NodeStatusUnknown", "", "the API repeats each report of pvestatd for 5 minutes, so the next silence is a new fault"},
 		{"DiskWearOut", "", "wear only grows"},
+		{"NodeClockWrong", "", "a clock that was set needs days to drift by a minute again"},
 		{"DiskFailing", tokenWay, "a token reads a good disk twice a day, so it cannot see a verdict that changes within minutes"},
 		{"NodeCertificateExpires", "", isDate},
 		{"QuorateTokenExpires", "", isDate},

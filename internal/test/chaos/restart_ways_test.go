@@ -115,10 +115,13 @@ type nodeExporters struct {
 	monitors map[*node]*qemuMonitors
 	facts    map[*node]*collector.CachedAnswers
 	stopped  []*node
+
+	sendGuestRequests map[*node]func(context.Context)
 }
 
 func (r *restartRun) startWithPackage(b *bundle, s *sequence) {
 	e := &nodeExporters{run: r, sequence: s, job: b.plain.jobs[0], monitors: map[*node]*qemuMonitors{}, facts: map[*node]*collector.CachedAnswers{}}
+	e.sendGuestRequests = map[*node]func(context.Context){}
 	s.equip = e.equip
 	if r.week == nil { // to sample the VMs of a site for a day would take seconds
 		for _, n := range r.nodes {
@@ -144,6 +147,7 @@ func (e *nodeExporters) equip(one *exporter, all *collector.Sources) error {
 	}
 
 	r.headroom.equip(one, all)
+	e.sendGuestRequests[one.self] = r.headroom.watchGuests(one, all)
 	r.lost.equip(one, all)
 	all.Normal = func() normal.Settings { return r.settings }
 	all.PVE.Facts = collector.NewCachedAnswers(all.PVE.API, nil)
@@ -183,6 +187,9 @@ func (e *nodeExporters) scrape() {
 		}
 		if err := one.scrape(e.run.t.Context(), e.run.alerts.engine.store, nil, e.sequence.version); err != nil {
 			e.run.t.Fatal(err)
+		}
+		if one.exporter != nil {
+			e.sendGuestRequests[one.self](e.run.t.Context())
 		}
 	}
 }

@@ -290,6 +290,10 @@ func (a *tokenAPI) nodeAnswer(v viewpoint, what string, query url.Values) (any, 
 		return answer, err
 	}
 
+	if answer, err := v.agentAnswer(what); answer != nil || err != nil {
+		return answer, err
+	}
+
 	isOfCeph := strings.HasPrefix(what, "ceph/")
 	listsGuests := what == pve.KindVM || what == pve.KindContainer
 	switch {
