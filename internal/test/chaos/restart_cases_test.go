@@ -11,7 +11,7 @@ import (
 
 func restartCases() []restartCase {
 	return slices.Concat(nodeRestartCases(), cephRestartCases(), guestRestartCases(), migrationRestartCases(), storageRestartCases(),
-		jobRestartCases(), earlyRestartCases(), insideRestartCases())
+		jobRestartCases(), storedBackupCases(), earlyRestartCases(), insideRestartCases())
 }
 
 func nodeRestartCases() []restartCase {

@@ -114,6 +114,8 @@ type restartRun struct {
 	lost     lostAnswers
 	headroom headroom
 	saveErr  error // of each write to the state directory
+
+	backupServer *backupServer // nil unless the case adds one
 }
 
 func (c restartCase) start(t *testing.T, b *bundle, w way) *restartRun {

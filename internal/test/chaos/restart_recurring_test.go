@@ -275,6 +275,8 @@ func alertsThatDoNotRecur() []missingCase {
 		{"QuorateTokenExpires", "", isDate},
 		{"BackupFailed", "", endsBySaved},
 		{"GuestBackupOld", "", endsBySaved},
+		{"GuestBackupMissing", "", endsBySaved},
+		{"GuestBackupCorrupt", "", endsBySaved},
 		{"ReplicationFailed", "", endsBySaved},
 		{"GuestNotBackedUp", "", "only a person changes which guests a job saves"},
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/alertconfig/normal"
+	serve "github.com/quorate/quorate/internal/exporter"
 	statestore "github.com/quorate/quorate/internal/exporter/store"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -45,7 +46,11 @@ type tokenExporter struct {
 }
 
 func (r *restartRun) startWithToken(b *bundle) {
-	token := startTokenRun(r.t, b, r.world, r.week)
+	token := startTokenRun(r.t, b, r.world, r.week, func(sources *serve.Sources) {
+		if r.backupServer != nil {
+			sources.ReadPBS(r.backupServer.config())
+		}
+	})
 	token.api.step(func() {
 		token.api.systemctlTime = 30 * time.Millisecond
 		token.api.fault = r.lost.ofRequest
@@ -144,6 +149,10 @@ func (e *nodeExporters) equip(one *exporter, all *collector.Sources) error {
 	}
 	if m := e.monitors[one.self]; m != nil {
 		m.equip(one, all)
+	}
+
+	if r.backupServer != nil && one.self == r.nodes[0] {
+		r.backupServer.equip(one, all)
 	}
 
 	r.headroom.equip(one, all)

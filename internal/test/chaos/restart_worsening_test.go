@@ -193,6 +193,8 @@ func alertsThatDoNotWorsen() []missingCase {
 	return []missingCase{
 		{"BackupFailed", "", stopsNoGuest},
 		{"GuestBackupOld", "", stopsNoGuest},
+		{"GuestBackupMissing", "", stopsNoGuest},
+		{"GuestBackupCorrupt", "", stopsNoGuest},
 		{"GuestNotBackedUp", "", stopsNoGuest},
 		{"ReplicationFailed", "", stopsNoGuest},
 		{"NodeCertificateExpires", "", "an expired certificate stops no guest; an exporter that refuses it is in the state of one whose token is refused"},
