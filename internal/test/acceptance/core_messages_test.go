@@ -173,7 +173,7 @@ func TestTheCoreResolvesNothingWhenASecondNodeDies(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	site, s := startTokenStack(t, pvesim.Options{Nodes: 3},
-		"for: 15m", "for: 3m", "for: 20m", "for: 3m", "for: 270s", "for: 3m", osdExcuse, noOSDExcuse)
+		"for: 15m", "for: 3m", "for: 20m", "for: 3m", osdExcuse, noOSDExcuse)
 
 	s.plain.log(t, "pve3 dies")
 	if err := site.SetNodeDown(3, true); err != nil {

@@ -47,6 +47,7 @@ func TestLabCost(t *testing.T) {
 	together(t, subtests{"vms": b.built(b.idleVMs), "scrape": b.built(b.scrapes)})
 	t.Run("pve", b.built(b.dropIn))
 	t.Run("token", b.built(b.token))
+	t.Run("delays", b.built(b.delays))
 	t.Run("provision", b.built(b.provisioning))
 	t.Run("node", b.built(b.pagerNode))
 	t.Run("core-30", b.built(b.coreRules(smallSize())))

@@ -53,7 +53,7 @@ func TestLabANodeIsOffByTheGuide(t *testing.T) {
 	pve1.log(t, "pve2 is off")
 
 	const (
-		work      = 11 * time.Minute // quorate_osd_down allows 630 s for a reboot
+		work      = 11 * time.Minute // longer than Ceph waits before it marks an OSD out
 		groupWait = 45 * time.Second // a little more than that of the example
 	)
 	box.wantEmptyFor(t, work)
@@ -99,7 +99,8 @@ func watchWithAToken(t *testing.T, l *lab.Lab, alertmanager string) *tokenSite {
 	site.startExporter(t)
 
 	// The waits of 10 minutes and more, and that of CephOSDDown.
-	core := regexp.MustCompile(` for: (\d\dm|270s)\n`).ReplaceAllString(readExample(t, "../alerts/core.yaml"), " for: 30s\n")
+	core := strings.Replace(readExample(t, "../alerts/core.yaml"), osdExcuse, noOSDExcuse, 1)
+	core = regexp.MustCompile(` for: \d\dm\n`).ReplaceAllString(core, " for: 30s\n")
 	config := strings.NewReplacer(
 		"[core.yaml]", fmt.Sprintf("[%q]", write(t, "core.yaml", core)),
 		"localhost:9921", strings.TrimPrefix(site.exporter.url, "http://"),

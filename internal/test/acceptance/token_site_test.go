@@ -106,8 +106,9 @@ func (s *tokenSite) startExporter(t *testing.T) {
 	s.exporter = startAlone(t, program(t), s.flags...)
 }
 
-// The exporter excuses the OSDs of a lost node for more than 10 minutes of real time. With this replacement, CephOSDDown ignores that.
-const osdExcuse, noOSDExcuse = " < 2)[35m", " <= 2)[35m"
+// The exporter excuses the OSDs of a lost node for more than 10 minutes of real time. With this replacement, CephOSDDown ignores that, and
+// waits by itself.
+const osdExcuse, noOSDExcuse = " < 2)[35m:15s]) > 0\n        for: 0s", " <= 2)[35m:15s]) > 0\n        for: 3m"
 
 // startPrometheus runs the job of the manual and core.yaml at workstationPace. No alert waits for more than half a minute of that.
 func (s *tokenSite) startPrometheus(t *testing.T) {
@@ -119,7 +120,7 @@ func (s *tokenSite) startPrometheus(t *testing.T) {
 
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"core.yaml":      regexp.MustCompile(` for: (\d+m|270s)`).ReplaceAllString(strings.Replace(string(core), osdExcuse, noOSDExcuse, 1), " for: 30s"),
+		"core.yaml":      regexp.MustCompile(` for: \d+m`).ReplaceAllString(strings.Replace(string(core), osdExcuse, noOSDExcuse, 1), " for: 30s"),
 		"prometheus.yml": strings.Replace(s.job, "localhost:9921", strings.TrimPrefix(s.exporter.url, "http://"), 1),
 	} {
 		file, err := workstationPace.File([]byte(text))
