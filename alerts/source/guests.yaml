@@ -92,7 +92,7 @@ groups:
           )
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
-      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent is dead.
+      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent or manager is dead.
       - record: quorate:guest_down:seen
         expr: |
           quorate:guest_missing
@@ -103,6 +103,8 @@ groups:
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
             unless on (cluster, id) cluster_id_state:pve_ha_state:max{state="freeze"}
             unless on (cluster, id) (quorate_guest_off_timestamp_seconds{cause="ha"} and on (cluster, node) quorate_ha_condition_seconds{condition="agent"} > 60)
+            unless on (cluster, id)
+            (quorate_guest_off_timestamp_seconds{cause="ha"} and on (cluster) quorate_ha_condition_seconds{condition=~"manager|no_master"} > 120)
           )
 
       # Guests without HA that ran when their node failed, and that do not run again yet.
