@@ -14,6 +14,7 @@ import (
 type openFailovers struct {
 	mu      sync.Mutex
 	endedAt map[hawatch.Subject]time.Time
+	hadLost map[string]bool // the guests that had the condition "lost" from this exporter in the last call
 }
 
 // addTo returns the conditions of HA, and the condition "lost" of each guest for which only an earlier exporter has seen it.
@@ -46,8 +47,9 @@ func (o *openFailovers) addTo(all []hawatch.Condition, open *faults.Open, now ti
 
 	all = slices.Clip(all)
 	counted := open.Follow(faults.LostHAGuest, begun, func(f *faults.Fault) pve.Bool {
-		// If this exporter has the condition, it also knows whether that is over.
-		if hasLost[f.Object] {
+		// If this exporter has the condition, it also knows whether that is over. It drops an ended one after some minutes, in which
+		// there may have been no scrape.
+		if hasLost[f.Object] || o.hadLost[f.Object] {
 			return pve.Bool{Known: true}
 		}
 		if !hasAny[f.Object] {
@@ -55,6 +57,8 @@ func (o *openFailovers) addTo(all []hawatch.Condition, open *faults.Open, now ti
 		}
 		return pve.Bool{V: hasAny[f.Object], Known: true}
 	})
+
+	o.hadLost = hasLost
 
 	for _, f := range counted {
 		if c, isGivenUp := givenUp[f.Object]; isGivenUp && !hasLost[f.Object] {

@@ -29,13 +29,13 @@ func TestAFailedFailoverKeepsItsLostNodeAcrossARestart(t *testing.T) {
 		{"it has run", healthy, ""},
 		{"the exporter sees the end of the failover", conditions{of(hawatch.KindLost, "pve2", 0), inError}, ""},
 	} {
-		var failovers openFailovers
+		var first, second, third openFailovers // one for each start of the exporter
 		open := faults.NewOpen(time.Now)
-		failovers.addTo(conditions{of(hawatch.KindLost, "pve2", time.Minute)}, open, time.Now())
-		failovers.addTo(tt.between, open, time.Now())
+		first.addTo(conditions{of(hawatch.KindLost, "pve2", time.Minute)}, open, time.Now())
+		second.addTo(tt.between, open, time.Now())
 
 		got := ""
-		for _, c := range failovers.addTo(conditions{inError}, open, time.Now()) {
+		for _, c := range third.addTo(conditions{inError}, open, time.Now()) {
 			if c.Kind == hawatch.KindLost && c.Lasted > 0 {
 				got += c.Node
 			}
@@ -46,13 +46,25 @@ func TestAFailedFailoverKeepsItsLostNodeAcrossARestart(t *testing.T) {
 	}
 }
 
+func TestALaterErrorIsNoFailoverIfNoScrapeHasSeenItsEnd(t *testing.T) {
+	lost := hawatch.Condition{Subject: hawatch.Subject{Kind: hawatch.KindLost, ID: "qemu/100", Node: "pve2"}, Lasted: time.Minute}
+	inError := []hawatch.Condition{{Subject: hawatch.Subject{Kind: hawatch.KindError, ID: "qemu/100"}, Lasted: time.Minute}}
+
+	var failovers openFailovers
+	open := faults.NewOpen(time.Now)
+	failovers.addTo([]hawatch.Condition{lost}, open, time.Now())
+	if got := failovers.addTo(inError, open, time.Now()); !slices.Equal(got, inError) {
+		t.Errorf("the conditions are %v", got)
+	}
+}
+
 // A request for the status page can be the first read after the end.
 func TestEachReadOfTwoMinutesShowsTheEndOfAFailoverFromBeforeARestart(t *testing.T) {
 	lost := hawatch.Subject{Kind: hawatch.KindLost, ID: "qemu/100", Node: "pve2"}
 	now := time.Now()
 	open := faults.NewOpen(time.Now)
-	var failovers openFailovers
-	failovers.addTo([]hawatch.Condition{{Subject: lost, Lasted: time.Minute}}, open, now)
+	var earlier, failovers openFailovers
+	earlier.addTo([]hawatch.Condition{{Subject: lost, Lasted: time.Minute}}, open, now)
 
 	disabled := []hawatch.Condition{{Subject: hawatch.Subject{Kind: hawatch.KindError, ID: "qemu/100"}}}
 	for _, after := range []time.Duration{0, time.Second, 2 * time.Minute, 3 * time.Minute} {
