@@ -67,12 +67,14 @@ func TestFixedSeedsGetNoWorse(t *testing.T) {
 	}
 }
 
-// These sequences had harm: messages omitted guests, or an alert ended too early.
+// These sequences had harm: messages omitted guests or told old knowledge as new, or an alert ended too early.
 func TestFixedSeedsThatWereRepairedHaveNoHarm(t *testing.T) {
 	testkit.ReleaseOnly(t)
 
 	var plans []plan
-	for _, seed := range []uint64{930033, 1170037, 7100031, 7100046, 7100078, 7100098, 7100127, 9100064, 9100087, 9100094, 10100038} {
+	for _, seed := range []uint64{
+		930033, 1040017, 1040027, 1170037, 7100031, 7100046, 7100078, 7100098, 7100127, 7312028, 9100064, 9100087, 9100094, 10100038,
+	} {
 		plans = append(plans, plansFrom(seed, 1)...)
 	}
 	results := explorer{}.playAll(t, plans)
