@@ -49,7 +49,7 @@ func CheckAddresses(all []notify.Address) error {
 	}
 
 	d := &Delivery{Addresses: all, HasMailServer: true}
-	_, err := d.entries(config{}, nil)
+	_, err := d.entries(config{}, nil, true)
 	return err
 }
 
@@ -66,7 +66,7 @@ func readFirstExample() (config, error) {
 }
 
 // entries returns the receivers and the routes for the addresses. d can be nil.
-func (d *Delivery) entries(theirs config, loaded []alert) (e entries, err error) {
+func (d *Delivery) entries(theirs config, loaded []alert, isCore bool) (e entries, err error) {
 	if d == nil {
 		return e, nil
 	}
@@ -99,6 +99,9 @@ func (d *Delivery) entries(theirs config, loaded []alert) (e entries, err error)
 		e.add(b.receiver, name)
 		own := ownRulesRoute(name, severity)
 		copyTimes(own, example.route.Find(alert{"severity": severity})[0])
+		if b.isCritical && !isCore { // the full set also inhibits critical alerts
+			setText(route, "group_wait", minGroupWait.String())
+		}
 		e.routes = append(e.routes, route, own)
 	}
 

@@ -4,9 +4,11 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/notify"
 )
@@ -25,6 +27,38 @@ func criticalEntry(t *testing.T, d Delivery, global, address, list string) *yaml
 		t.Fatal(err)
 	}
 	return yamledit.Items(config{root: root}.receiver(CriticalReceiver), list)[0]
+}
+
+func TestAnUpgradeGivesCriticalAlertsTheWaitOfTheirRules(t *testing.T) {
+	merge := func(text []byte, isCore bool) []byte {
+		d := &Delivery{Addresses: notify.ParseInstalled("me@example.com"), HasMailServer: true}
+		merged, err := Merge(text, Choice{Core: isCore, Delivery: d}, ".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if warnings := strings.Join(merged.Warnings, "\n"); strings.Contains(warnings, "group_wait") {
+			t.Errorf("our own routes get a warning: %s", warnings)
+		}
+		return merged.Text
+	}
+
+	for isCore, want := range map[bool]time.Duration{true: 5 * time.Second, false: 15 * time.Second} {
+		first := merge([]byte("route: {receiver: a}\nreceivers: [{name: a}]\n"), isCore)
+		released := strings.ReplaceAll(string(first), "group_wait: "+want.String(), "group_wait: 30s")
+
+		root, err := yamledit.Parse(merge([]byte(released), isCore))
+		if err != nil {
+			t.Fatal(err)
+		}
+		upgraded, err := amroute.Read(yamledit.Get(root, "route"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		route := upgraded.Find(alert{"alertname": "GuestDown", "severity": "critical", "subject": "guests"})[0]
+		if got := route.Duration("group_wait"); got != want || route.Receiver() != CriticalReceiver {
+			t.Errorf("with the core: %t; %s waits %s, want %s", isCore, route.Receiver(), got, want)
+		}
+	}
 }
 
 func TestAMailServerIsGreetedWithAFullNameOrAnAddress(t *testing.T) {

@@ -90,7 +90,7 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 		}
 	}
 
-	ours, err := choice.Delivery.entries(theirs, loaded)
+	ours, err := choice.Delivery.entries(theirs, loaded, choice.Core)
 	if err != nil {
 		return nil, err
 	}
