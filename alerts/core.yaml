@@ -231,10 +231,28 @@ groups:
         annotations:
           summary: Guests cannot read or write some of the data in Ceph
           description: >-
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $hit := "group by (id, name) (quorate_guest_affected_info{cluster=%q, cause=~'pgs_inactive|too_few_osds'})" -}}
             Some placement groups in Ceph are inactive. A guest hangs when it uses one of them.
+            {{- with printf $hit (or $labels.cluster "") | query | sortByLabel "id" }} These have disks in Ceph: {{ template "five" . }}.{{ end }}
             This alert also ends if Ceph stops answering, so "resolved" is no proof.
             First step: On a node, run `ceph osd tree down`, and start the nodes and OSDs that it shows. If there are none, read `ceph health detail`.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
+
+      # The OSD flag pause has been set for 3 minutes. A planned shutdown of the whole cluster with this flag is usually over by then.
+      - alert: CephIOPaused
+        expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephIOPaused"})[320s:15s]) > 12
+        for: 0s
+        keep_firing_for: 1m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Reads and writes in Ceph are paused
+          description: >-
+            The OSD flag "pause" is set, so all guests with disks in Ceph hang.
+            First step: Unless the cluster is being shut down, run `ceph osd unset pause` on a node. The guests continue at once.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md
 
       # Some PGs lack a copy of their data. Ceph calls them degraded, or only undersized if they are empty.
       - alert: CephPGsDegraded
@@ -314,12 +332,9 @@ groups:
             First step: On a node, run `ceph health detail`. It names the daemons, pools or PGs with the problem.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
 
-      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The pattern leaves out what the rules above report.
+      # A health check of Ceph reports a warning, such as SLOW_OPS, and is not muted. The exporter leaves out what the rules above report.
       - alert: CephHealthWarning
-        expr: |
-          last_over_time(group by (cluster, name) (
-            quorate_alert_value{alert="CephHealthWarning", name!~"(MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND"}
-          )[80s:15s])
+        expr: last_over_time(group by (cluster, name) (quorate_alert_value{alert="CephHealthWarning"})[80s:15s])
         for: 15m
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -412,7 +427,7 @@ groups:
 
       # A guest has not crashed, and does not work. The exporter has waited. The range bridges its restart.
       - alert: GuestStuck
-        expr: group by (cluster, node, id, name, tags, resource_pool, reason) (last_over_time(quorate_alert_value{alert="GuestStuck"}[4m]))
+        expr: group by (cluster, node, reason, id, name, tags, resource_pool) (last_over_time(quorate_alert_value{alert="GuestStuck"}[4m]))
         for: 0s
         labels: {severity: critical, subject: guests}
         annotations:
@@ -431,7 +446,7 @@ groups:
 
       # For 3 minutes, running guests have a disk on a storage that does not work on their node. A shared storage also counts if
       # pvestatd runs but reports nothing, or has stopped reporting on several nodes together: the storage is then only the probable cause.
-      # The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
+      # A fault of Ceph has its own alert. The range allows a gap of 2 minutes, because a new exporter first has to read the disks of the guests.
       # The subject is "backups", as for all storage alerts.
       - alert: GuestStorageLost
         expr: count by (cluster) (count_over_time(group by (cluster, id) (quorate_alert_value{alert="GuestStorageLost"})[320s:15s]) > 12)
@@ -445,7 +460,7 @@ groups:
             {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }} on {{ .Labels.node }}
             {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
             {{ $cluster := or $labels.cluster "" -}}
-            {{ $hit := printf "quorate_guest_affected_info{cluster=%q, effect='storage'}" $cluster -}}
+            {{ $hit := printf "quorate_guest_affected_info{cluster=%q, effect='storage', cause=''}" $cluster -}}
             {{ $lost := printf "quorate_storage_unavailable{cluster=%q} == 1 and on (node) %s" $cluster $hit -}}
             {{ $hangs := printf "group by (storage) (quorate_storage_probably_hangs{cluster=%q})" $cluster | query | sortByLabel "storage" -}}
             {{ $local := printf "label_replace(pve_storage_shared{cluster=%q} == 0, 'storage', '$1', 'id', 'storage/.+/(.+)')" $cluster -}}
@@ -529,9 +544,7 @@ groups:
 
       # The migration of a guest, with or without HA, has failed in the last 10 minutes. One that a user has stopped does not count.
       - alert: HAMigrationFailed
-        expr: |
-          group by (cluster, node, target, id, name, tags, resource_pool) (quorate_alert_value{alert="HAMigrationFailed", target!=""})
-          or on (cluster, node, id) group by (cluster, node, id, name, tags, resource_pool) (quorate_alert_value{alert="HAMigrationFailed"})
+        expr: group by (cluster, node, target, id, name, tags, resource_pool) (quorate_alert_value{alert="HAMigrationFailed"})
         for: 0s
         keep_firing_for: 90s
         labels: {severity: warning, subject: migration}
@@ -633,7 +646,7 @@ groups:
 
       # The agent of a VM reports a full file system. It does not wait, because the next reading is minutes away. The range delays the end.
       - alert: VMDiskFull
-        expr: max by (cluster, id, name, tags, resource_pool, mountpoint) (last_over_time(quorate_alert_fault{alert="VMDiskFull"}[5m])) > 0
+        expr: max by (cluster, mountpoint, id, name, tags, resource_pool) (last_over_time(quorate_alert_fault{alert="VMDiskFull"}[5m])) > 0
         for: 0s
         labels: {severity: critical, subject: guests}
         annotations:
@@ -695,24 +708,18 @@ groups:
             {{- else }}Check that the server of the storage runs.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
 
-      # A backup task of a node has failed, and its guests have not been saved since.
+      # A backup task has failed, and a guest has not been saved since. If its guests are unknown, the alert is about its node.
       - alert: BackupFailed
-        expr: max by (cluster, node) (quorate_alert_value{alert="BackupFailed"}) == 1
+        expr: group by (cluster, node, id, name, tags, resource_pool) (quorate_alert_value{alert="BackupFailed"})
         for: 0s
-        keep_firing_for: 2m
+        keep_firing_for: 90s
         labels: {severity: warning, subject: backups}
         annotations:
           summary: A backup on node {{ $labels.node }} failed
           description: >-
-            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
-            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
-            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
-            {{ $cluster := or $labels.cluster "" -}}
-            {{ $failed := printf "quorate_guest_backup_failed{cluster=%q, node=%q}" $cluster $labels.node -}}
-            {{ $named := printf "pve_guest_info{cluster=%q} and on (job, id) %s" $cluster $failed -}}
             A backup on node {{ $labels.node }} has failed, so
-            {{ with printf "group by (id, name) (%s or on (id) %s)" $named $failed | query | sortByLabel "id" -}}
-            there is no new backup of {{ template "five" . }}.{{ else }}some of its guests may have no new backup.{{ end }}
+            {{ with $labels.id }}there is no new backup of {{ . | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $labels.name }} ({{ . }}){{ end }}.{{ else }}some of its guests may have no new backup.{{ end }}
             First step: Open the log of the task in the web interface (node > Task History). It shows the error of each guest.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
 
@@ -857,7 +864,7 @@ groups:
       # The agent of a VM reports a nearly full file system. A second reading falls within the wait.
       - alert: VMDiskNearFull
         expr: |
-          max by (cluster, id, name, tags, resource_pool, mountpoint) (
+          max by (cluster, mountpoint, id, name, tags, resource_pool) (
             last_over_time(quorate_alert_fault{alert="VMDiskNearFull"}[90s])
             or last_over_time(quorate_alert_fault{alert="VMDiskNearFull"}[31m]) and on (cluster, id, mountpoint) ALERTS{alertname="VMDiskNearFull", alertstate="firing"}) > 0
         for: 15m
@@ -890,7 +897,7 @@ groups:
       - alert: HALRMDead
         expr: |
           max by (cluster, node) (quorate_alert_value{alert="HALRMDead"} >= 120
-            or max_over_time(quorate_alert_value{alert="HALRMDead"}[330s]) >= 120 and on (cluster, node) ALERTS{alertname="HALRMDead", alertstate="firing"}
+            or max_over_time(quorate_alert_value{alert="HALRMDead"}[4m]) >= 120 and on (cluster, node) ALERTS{alertname="HALRMDead", alertstate="firing"}
               unless quorate_alert_value{alert="HALRMDead"} < 0)
         for: 1m
         labels: {severity: warning, subject: ha}
@@ -1047,6 +1054,97 @@ groups:
             Logins can fail, and its jobs run at the wrong time.
             First step: On {{ $labels.node }}, run `chronyc sources` to see whether it reaches a time server.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClockWrong.md
+
+  # Outages that only the package sees.
+  - name: quorate-core-package
+    interval: 15s
+    rules:
+      # A node with quorum has lost another one, which has quorum too. The wait is longer than a scrape of a dead node can hang.
+      - alert: ClusterSplitView
+        expr: |
+          group by (cluster) (corosync_member_up == 0 and on (cluster, instance) corosync_quorate == 1
+            and on (cluster, node) (quorate_node_info and on (cluster, instance) corosync_quorate == 1))
+          unless on (cluster) quorate_alert_excused{alert="ClusterSplitView"}
+        for: 75s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: quorum}
+        annotations:
+          summary: Several parts of the cluster have quorum
+          description: >-
+            The cluster has split, and each part has quorum. Each can start the same guests, which destroys their disks.
+            First step: Do not repair the network yet. Choose the part to keep, and stop the guests in the other one that may run twice.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterSplitView.md
+
+      # For 90 s, a node has no access to Ceph, while the exporter of another one has. An election of the monitors takes up to 30 s.
+      - alert: CephNodeCutOff
+        expr: |
+          count_over_time((group by (cluster, node) (quorate_alert_value{alert="CephNodeCutOff"})
+            and on (cluster) quorate_source_up{source="ceph"} == 1)[3m:15s]) > 6
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: Node {{ $labels.node }} cannot reach Ceph
+          description: >-
+            {{ define "five" }}{{ range $i, $guest := . }}{{ if lt $i 5 }}{{ if $i }}, {{ end }}
+            {{- .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with .Labels.name }} ({{ . }}){{ end }}
+            {{- end }}{{ end }}{{ if gt (len .) 5 }} and {{ slice . 5 | len }} more{{ end }}{{ end -}}
+            {{ $hit := "group by (id, name) (quorate_guest_affected_info{cluster=%q, node=%q, effect='monitors'})" -}}
+            Node {{ $labels.node }} cannot reach Ceph, although other nodes can. Its guests with disks there hang
+            {{- with printf $hit (or $labels.cluster "") $labels.node | query | sortByLabel "id" }}: {{ template "five" . }}{{ end }}. HA does not move them.
+            First step: On {{ $labels.node }}, check the link of the Ceph network with `ip -br link`, and undo the last change of the firewall.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
+
+      # The root file system of a node is read-only or has errors. Its exporter can fail with it.
+      - alert: RootFileSystemFailed
+        expr: max by (cluster, node) (last_over_time(quorate_alert_value{alert="RootFileSystemFailed"}[35m])) == 1
+        for: 0s
+        labels: {severity: critical, subject: hardware}
+        annotations:
+          summary: The root file system of {{ $labels.node }} is read-only or has errors
+          description: >-
+            The root file system of {{ $labels.node }} is read-only or has errors. Its services can fail, and it may not boot again.
+            First step: Migrate its guests to other nodes. If that fails, shut them down from inside.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RootFileSystemFailed.md
+
+      # For a minute, an md array has too few disks to work.
+      - alert: RAIDArrayFailed
+        expr: count_over_time(group by (cluster, node, pool) (quorate_alert_value{alert="RAIDArrayFailed"})[140s:15s]) > 4
+        for: 0s
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: hardware}
+        annotations:
+          summary: RAID array {{ $labels.pool }} on {{ $labels.node }} has failed
+          description: >-
+            RAID array {{ $labels.pool }} on {{ $labels.node }} has lost too many disks. Guests with disks there get I/O errors, and HA does not move them.
+            First step: On {{ $labels.node }}, find the lost disks with `mdadm --detail /dev/{{ $labels.pool }}`, and check their cables and controller.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/RAIDArrayFailed.md
+
+      # A ZFS pool or an LVM thin pool has no space for new data. A full one often has a little for a moment, so the end is delayed.
+      - alert: LocalPoolFull
+        expr: group by (cluster, node, pool) (quorate_alert_value{alert="LocalPoolFull"})
+        for: 0s
+        keep_firing_for: 5m
+        labels: {severity: critical, subject: hardware}
+        annotations:
+          summary: Pool {{ $labels.pool }} on {{ $labels.node }} has no space left
+          description: >-
+            Pool {{ $labels.pool }} on {{ $labels.node }} has no space left. Writes hang or fail, so guests with disks there can stop and lose data.
+            First step: On {{ $labels.node }}, see what needs the space with `lvs` or `zfs list -o space`, and delete snapshots that are not needed.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/LocalPoolFull.md
+
+      # A sensor has reached the critical temperature of its vendor. A CPU does that for seconds under load.
+      - alert: TemperatureCritical
+        expr: max by (cluster, node, chip, sensor) (quorate_alert_value{alert="TemperatureCritical"})
+        for: 2m
+        keep_firing_for: 2m
+        labels: {severity: critical, subject: hardware}
+        annotations:
+          summary: Node {{ $labels.node }} is too hot
+          description: >-
+            Sensor {{ $labels.sensor }} of {{ $labels.chip }} on {{ $labels.node }} measures {{ $value | printf "%.0f" }} °C. The node can switch itself off.
+            First step: Move the guests away from the node. If several nodes are hot, cool the room first.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureCritical.md
 
   - name: quorate-core-missing-data
     interval: 15s
@@ -1212,11 +1310,12 @@ groups:
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
-      # A node is online, but its pvestatd has sent nothing for 5 minutes, and then for 2 more. The web interface shows grey question marks.
+      # A node is online, but its pvestatd has sent nothing for 5 minutes. The web interface shows grey question marks.
       # A node that shuts down does not count.
       - alert: NodeStatusUnknown
-        expr: count_over_time(group by (cluster, node) (quorate_alert_value{alert="NodeStatusUnknown"} == 1)[200s:15s]) > 8
-        for: 0s
+        expr: max by (cluster, node) (quorate_alert_value{alert="NodeStatusUnknown"}) == 1
+        for: 2m
+        keep_firing_for: 90s
         labels: {severity: warning, subject: exporter}
         annotations:
           summary: pvestatd on node {{ $labels.node }} reports nothing

@@ -8,6 +8,8 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/hawatch"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
@@ -17,6 +19,8 @@ type alertInput struct {
 	metric string
 	labels string                     // those that the series keep, separated by spaces
 	where  func(Series, float64) bool // selects the series; nil means all
+	// replacedBy is a metric with more details. A series is left out if that metric has one with the same values of its labels.
+	replacedBy string
 
 	healthy float64 // the value without a fault, which an excused object gets. An alert with a limit has none.
 	// keepsHealth is for a rule that bridges long gaps, or reads the last value. Other rules get only the series with a fault.
@@ -25,6 +29,9 @@ type alertInput struct {
 	marksExcuse bool // an excused fault gets excusedValue, by which its rule can tell it from a repair or a gap
 	ofGuest     bool // the alert is about one guest, so its series get the labels of that guest
 }
+
+// checkWithOwnAlert matches the health checks of Ceph that another alert of the core reports.
+var checkWithOwnAlert = lazyregexp.New(`^((MON|MGR|OSD|OSD_HOST)_DOWN|PG_(AVAILABILITY|DEGRADED)|.+_(NEAR|BACKFILL)FULL|POOL_FULL|OBJECT_UNFOUND)$`)
 
 // excusedValue is below each value of a fault or of health.
 const excusedValue = -1
@@ -40,6 +47,10 @@ func alertInputs() []alertInput {
 	isSilent := func(_ Series, seconds float64) bool { return seconds > verdict.MaxQEMUSilence.Seconds() }
 	fullOSDs := is("name", cephhealth.OSDNearFull, cephhealth.OSDBackfillFull, cephhealth.OSDFull)
 	showsNowhereElse := is("daemon", "chrony", "pve-ha-crm", "pve-notify-worker", "pvescheduler", "watchdog-mux")
+	hasLostStorage := func(s Series, _ float64) bool { return s.Label("effect") == "storage" && s.Label("cause") == "" }
+	isOtherWarning := func(s Series, _ float64) bool {
+		return s.Label("level") == "warning" && !checkWithOwnAlert.MatchString(s.Label("name"))
+	}
 	never := math.Inf(1)
 
 	return []alertInput{
@@ -55,6 +66,9 @@ func alertInputs() []alertInput {
 		{alert: "CephOSDDown", metric: osdDown.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
 		{alert: "CephOSDFlapping", metric: osdFlapping.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
 		{alert: "CephPGsInactive", metric: pgsUnavailable.Name},
+		{alert: "CephPGsInactive", metric: guestAffected.Name, where: is("cause", string(verdict.TooFewOSDs))},
+		{alert: "CephIOPaused", metric: cephPaused.Name},
+		{alert: "CephNodeCutOff", metric: nodeLacksCeph.Name, labels: "node"},
 		{alert: "CephPGsDegraded", metric: metricname.CephPGDegraded, labels: "pool_id", keepsHealth: true},
 		{alert: "CephPGsDegraded", metric: metricname.CephPGUndersized, labels: "pool_id", keepsHealth: true},
 		{alert: "CephOSDNearFull", metric: metricname.CephHealthDetail, where: fullOSDs},
@@ -63,13 +77,13 @@ func alertInputs() []alertInput {
 		{alert: "CephObjectsUnfound", metric: cephCheckRaised.Name, where: is("name", cephhealth.ObjectUnfound)},
 		{alert: "CephNoActiveMgr", metric: cephCheckRaised.Name, where: is("name", "MGR_DOWN")},
 		{alert: "CephHealthError", metric: cephCheckRaised.Name, labels: "name", where: is("level", "error")},
-		{alert: "CephHealthWarning", metric: cephCheckRaised.Name, labels: "name", where: is("level", "warning")},
+		{alert: "CephHealthWarning", metric: cephCheckRaised.Name, labels: "name", where: isOtherWarning},
 
 		{alert: "HAManagerDead", metric: haCondition.Name, labels: "condition", where: is("condition", "manager", "no_master"), keepsHealth: true},
 		{alert: "HALRMDead", metric: haCondition.Name, labels: "node", where: is("condition", string(hawatch.KindAgent)), keepsHealth: true, marksExcuse: true},
 		{alert: "HAFailoverFailed", metric: failoverFailed.Name, labels: "node", ofGuest: true, keepsHealth: true},
 		{alert: "GuestDown", metric: guestDown.Name, labels: "node", ofGuest: true, keepsHealth: true},
-		{alert: "GuestStorageLost", metric: guestAffected.Name, labels: "id", where: is("effect", "storage")},
+		{alert: "GuestStorageLost", metric: guestAffected.Name, labels: "id", where: hasLostStorage},
 		{alert: "ContainerMemoryLow", metric: containerMemoryUsed.Name, labels: "node", ofGuest: true, delaysEnd: true},
 		{alert: "ContainerDiskNearFull", metric: containerDiskUsed.Name, labels: "node", ofGuest: true, delaysEnd: true},
 		{alert: "ContainerDiskFull", metric: containerDiskFull.Name, labels: "node", ofGuest: true},
@@ -84,13 +98,14 @@ func alertInputs() []alertInput {
 		{alert: "VMPausedAfterMigration", metric: migrationStopped.Name, labels: "vmid", ofGuest: true},
 		{alert: "MigrationNotConverging", metric: vmConverging.Name, labels: "vmid", healthy: never, ofGuest: true},
 		{alert: "MigrationLongPause", metric: vmPause.Name, labels: "vmid", ofGuest: true},
-		{alert: "HAMigrationFailed", metric: "quorate_guest_migration_failed_target_info", labels: "node target", ofGuest: true},
-		{alert: "HAMigrationFailed", metric: "quorate_guest_migration_failed_timestamp_seconds", labels: "node", ofGuest: true},
+		{alert: "HAMigrationFailed", metric: guestNotMovedTo.Name, labels: "node target", ofGuest: true},
+		{alert: "HAMigrationFailed", metric: guestNotMoved.Name, labels: "node", ofGuest: true, replacedBy: guestNotMovedTo.Name},
 
 		{alert: "StorageNearFull", metric: storageUsed.Name, labels: "storage storage_node"},
 		{alert: "StorageFull", metric: storageUsed.Name, labels: "storage storage_node", where: is("holds", "guests")},
 		{alert: "StorageUnavailable", metric: storageUnavailable.Name, labels: "node storage"},
-		{alert: "BackupFailed", metric: "quorate_node_backup_failed", labels: "node"},
+		{alert: "BackupFailed", metric: nodeBackupFailed.Name, labels: "node", replacedBy: guestBackupFailed.Name},
+		{alert: "BackupFailed", metric: guestBackupFailed.Name, labels: "node", ofGuest: true},
 		{alert: "GuestBackupOld", metric: guestBackupOverdue.Name, labels: "storage", ofGuest: true, keepsHealth: true},
 		{alert: "GuestBackupMissing", metric: backupMissing.Name, labels: "storage", ofGuest: true, keepsHealth: true},
 		{alert: "GuestBackupCorrupt", metric: backupCorrupt.Name, labels: "storage", ofGuest: true, keepsHealth: true},
@@ -108,6 +123,10 @@ func alertInputs() []alertInput {
 		{alert: "ThinPoolMetadataNearFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true, delaysEnd: true},
 		{alert: "ThinPoolMetadataFull", metric: thinPoolMetadata.Name, labels: "node pool", keepsHealth: true},
 		{alert: "ThinPoolMetadataFull", metric: thinPoolFailed.Name, labels: "node pool", keepsHealth: true},
+		{alert: "RootFileSystemFailed", metric: rootFailed.Name, labels: "node", keepsHealth: true},
+		{alert: "RAIDArrayFailed", metric: mdArrayState.Name, labels: "node pool", where: is("state", string(hardware.ArrayFailed))},
+		{alert: "LocalPoolFull", metric: localPoolFull.Name, labels: "node pool"},
+		{alert: "TemperatureCritical", metric: sensorTooHot.Name, labels: "node chip sensor"},
 
 		{alert: "QuorateSourceDown", metric: sourceUp.Name, labels: "source", healthy: 1, marksExcuse: true},
 		{alert: "QuorateTokenExpires", metric: pveTokenExpiry.Name, keepsHealth: true},

@@ -20,8 +20,8 @@ var (
 	alertValue = NewGauge("quorate_alert_value",
 		"Only for core.yaml and the dashboards. What the rule of an alert reads: [the value of another metric](exporter.md#what-the-core-reads), "+
 			"or that of health, or -1, if the alerts file excuses the object. A series has only the labels that its alert needs.",
-		"alert", "boot", "ceph_daemon", "condition", "daemon", "id", "link", "model", "mountpoint", "name", "node", "osd_host", "peer",
-		"pool", "pool_id", "reason", "resource_pool", "serial", "source", "status", "storage", "storage_node", "tags", "target", "vmid")
+		"alert", "boot", "ceph_daemon", "chip", "condition", "daemon", "id", "link", "model", "mountpoint", "name", "node", "osd_host", "peer",
+		"pool", "pool_id", "reason", "resource_pool", "sensor", "serial", "source", "status", "storage", "storage_node", "tags", "target", "vmid")
 	alertLimit = NewGauge("quorate_alert_limit",
 		"The limit for the series of quorate_alert_value with the same labels, as a ratio or in seconds. Infinite for an excused object.",
 		"alert", "id", "model", "mountpoint", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
@@ -29,7 +29,8 @@ var (
 		"Only for core.yaml. quorate_alert_value of a measured value while it is beyond its limit. Else 0 or absent.",
 		"alert", "id", "model", "mountpoint", "name", "node", "pool", "resource_pool", "serial", "storage", "storage_node", "tags", "vmid")
 	alertExcused = NewGauge("quorate_alert_excused",
-		"1 if the alerts file excuses QuorateDown or NodeNotMonitored for a node, or QuorateClustersMixed. Only Prometheus sees these faults. Else absent.",
+		"1 if the alerts file excuses QuorateDown or NodeNotMonitored for a node, QuorateClustersMixed or ClusterSplitView. "+
+			"Only Prometheus sees these faults. Else absent.",
 		"alert", "node")
 	alertsFileMistake = NewGauge(metricname.AlertsFileMistakeLine,
 		"The line of the alerts file that has a mistake, or 0 if the whole file cannot be read. Absent if the file is good.")
@@ -88,7 +89,7 @@ func (a AlertScrape) AddTo(m *Metrics, f MetricSet) {
 	for _, in := range alertInputs() {
 		for s, v := range f.Each(in.metric) {
 			one, isExported := a.seriesOf(in, s, v)
-			if !isExported {
+			if !isExported || f.hasDetailsOf(s, in.replacedBy) {
 				continue
 			}
 			key := labelKey(one.labels)
@@ -113,6 +114,17 @@ func (a AlertScrape) AddTo(m *Metrics, f MetricSet) {
 	for _, key := range a.settings.RuleKeys {
 		m.Add(alertsFileRuleKey, 1, a.settings.Path, strconv.Itoa(key.Line), key.Text, key.Sum)
 	}
+}
+
+// hasDetailsOf reports whether a metric has a series with all labels of s.
+func (f MetricSet) hasDetailsOf(s Series, metric string) bool {
+	for detailed := range f.Each(metric) {
+		differs := func(l *dto.LabelPair) bool { return detailed.Label(l.GetName()) != l.GetValue() }
+		if !slices.ContainsFunc(s.metric.GetLabel(), differs) {
+			return true
+		}
+	}
+	return false
 }
 
 // seriesOf returns the series of an alert for one series of its metric, and whether the rule needs it.
@@ -281,8 +293,10 @@ func (a AlertScrape) addExcusesForPrometheus(m *Metrics) {
 			}
 		}
 	}
-	if a.settings.Excuses("QuorateClustersMixed", normal.Object{}) {
-		m.Add(alertExcused, 1, "QuorateClustersMixed", "")
+	for _, alert := range []string{"QuorateClustersMixed", "ClusterSplitView"} {
+		if a.settings.Excuses(alert, normal.Object{}) {
+			m.Add(alertExcused, 1, alert, "")
+		}
 	}
 }
 

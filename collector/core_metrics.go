@@ -18,7 +18,7 @@ var coreVersion = NewGauge(metricname.CoreMetricsVersion,
 func coreFamilies() []*Family {
 	return []*Family{
 		coreVersion, nodeDown, nodeCorosyncDown, osdDown, osdsKnown, cephCheckRaised, guestDown, guestExcused, failoverFailed,
-		storageUsed, vmConverging, vmPause, guestOutage, guestsKnown, unexpectedBoot, remoteOutage,
+		storageUsed, sensorTooHot, vmConverging, vmPause, guestOutage, guestsKnown, unexpectedBoot, remoteOutage,
 		outageLevel, outageDisputed, guestsOverview, haLevel,
 	}
 }
@@ -59,6 +59,7 @@ func (j *CoreMetrics) Observe(m *Metrics, now time.Time, f MetricSet, tracked *f
 	m.addCephChecks(f)
 	m.addFailedFailovers(f)
 	m.addStorageUse(f)
+	m.addHotSensors(f)
 	m.addMigrationFaults(now, f)
 
 	var lastSigns map[string]time.Time

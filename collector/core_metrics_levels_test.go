@@ -107,7 +107,7 @@ func TestAllGuestsRunNeedsTheStateOfEach(t *testing.T) {
 		"an offline node": {1, func(m *Metrics) { m.Add(pveUp, 0, "node/pve2") }, "2"},
 		"an old status":   {1, func(m *Metrics) { m.Add(pveUp, 0, "node/pve1") }, "1"},
 		"no pvestatd":     {1, func(m *Metrics) { m.addTestGuest("qemu/101", "pve1", "0") }, "1"},
-		"a hanging guest": {1, func(m *Metrics) { m.Add(guestAffected, 1, "pve1", "qemu/100", "", "storage") }, "1"},
+		"a hanging guest": {1, func(m *Metrics) { m.Add(guestAffected, 1, "pve1", "qemu/100", "", "storage", "") }, "1"},
 		"an unread node":  {0, func(*Metrics) {}, "0"},
 		"no right to see": {1, func(m *Metrics) { *m = Metrics{} }, "4"},
 	} {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // newLineLog returns a logger that writes only the messages and their attributes.
@@ -27,7 +28,7 @@ msg="guest is excused" id=qemu/102 reason="it has the tag no-alert"
 `
 	for level, want := range map[slog.Level]string{slog.LevelDebug: changes, slog.LevelInfo: ""} {
 		var out strings.Builder
-		c := &judgedCluster{sixNodes: sixNodes{self: 6}, log: newLineLog(&out, level)}
+		c := &judgedCluster{sixNodes: sixNodes{self: 6}, guestState: pve.HAServiceStarted, log: newLineLog(&out, level)}
 		scrape := c.start(t)
 		for range 12 {
 			scrape(Filter{Exclude: []string{"ceph"}})

@@ -20,6 +20,7 @@ type judgedCluster struct {
 	apiFails, osdIsUp bool
 	log               *slog.Logger // may be nil
 	api               PVEAPI       // replaces the answers of the API; may be nil
+	guestState        pve.HAState  // of both HA guests, which are off; "" is error
 }
 
 func (c *judgedCluster) ClusterStatus(context.Context) (pve.Members, error) {
@@ -48,8 +49,9 @@ func (c *judgedCluster) start(t *testing.T) func(Filter) MetricSet {
 	sources := Sources{Corosync: c.corosync, PVE: &PVESource{API: cmp.Or(c.api, PVEAPI(c))}, Faults: tracker}
 	sources.HA = func(context.Context) (hawatch.View, error) {
 		ha := pve.HA{Quorate: true, Arming: pve.HAArmed}
+		state := cmp.Or(c.guestState, pve.HAServiceError)
 		for _, sid := range []string{"vm:101", "vm:102"} {
-			ha.Services = append(ha.Services, pve.HAService{SID: sid, Known: true, Node: "pve6", State: pve.HAServiceError, Requested: pve.HARequestStarted})
+			ha.Services = append(ha.Services, pve.HAService{SID: sid, Known: true, Node: "pve6", State: state, Requested: pve.HARequestStarted})
 		}
 		return hawatch.View{HA: ha}, nil
 	}

@@ -59,6 +59,7 @@ type Exporter struct {
 	last        lastScrapes
 	states      seenStates
 	judge       *CoreMetrics
+	writes      faults.WriteWatch
 	pastFaults  PastFaults
 	decisions   decisionLog
 

@@ -39,6 +39,7 @@ func (s *Scrape) assembleState(f MetricSet, at time.Time, use stateUse) (state c
 	}
 	s.addServices(&state)
 	s.addSilences(&state)
+	s.addWorkingStorages(&state)
 	state.Headroom.WithoutBackupJob = s.guestsWithoutJob(f)
 
 	if use == forMetrics {

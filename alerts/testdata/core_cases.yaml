@@ -389,7 +389,13 @@ cases:
       - 1 qemu_migration_source_paused_timestamp_seconds{vmid="103"} = 1
       - 1 quorate_node_backup_failed{node="pve1"} = 0
       - 2 quorate_node_backup_failed{node="pve2"} = 1
+      - 3 quorate_node_backup_failed{node="pve3"} = 1
+      - 3 quorate_guest_backup_failed{node="pve3", id="qemu/105", storage="a"} = 1
+      - 3 quorate_guest_backup_failed{node="pve3", id="lxc/106", storage="a"} = _x40 1x200
+      - 123 pve_guest_info{id="lxc/106", name="dns"} = 1
     fires:
+      BackupFailed{node="pve3", id="qemu/105"}: 0s
+      BackupFailed{node="pve3", id="lxc/106", name="dns"}: 10m
       HAMigrationFailed{node="pve1", id="qemu/100", target="pve2"}: 0s
       HAMigrationFailed{node="pve1", id="lxc/101"}: 0s
       BackupFailed{node="pve2"}: 0s
@@ -1046,6 +1052,7 @@ cases:
 
   - name: a node reboots for 10 minutes, and only one exporter has seen it leave
     series:
+      - 3 corosync_quorate = 1x3 stale _x39 1x240
       - 12 corosync_member_up{node="pve3"} = 1x3 0x39 1x240
       - 1 quorate_node_failed{node="pve3"} = _x4 0x39 stale
       - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x43 1x240
@@ -1094,6 +1101,7 @@ cases:
 
   - name: a node reboots for 10 minutes, and one exporter once fails to read the hosts of the OSDs
     series:
+      - 3 corosync_quorate = 1x3 stale _x39 1x240
       - 12 corosync_member_up{node="pve3"} = 1x3 0x39 1x240
       - 12 quorate_node_failed{node="pve3"} = _x4 0x39 stale
       - 123 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x43 1x240
@@ -1203,3 +1211,45 @@ cases:
       - 12 quorate_node_failed{node="pve3"} = _x6 0x5 stale _x13 0x5 stale _x13 0x5 stale
       - 12 ceph_osd_up{ceph_daemon="osd.2"} = 1x3 0x9 1x9 0x9 1x9 0x9 1x240
       - 123 ceph_osd_metadata{ceph_daemon="osd.2", hostname="pve3"} = 1
+
+  - name: Ceph is paused and has too few OSDs, which explains the guests that hang
+    series:
+      - 123 quorate_ceph_paused = 1
+      - 1 quorate_guest_affected_info{id="qemu/100", node="pve1", effect="storage", cause="ceph_paused"} = 1
+      - 2 quorate_guest_affected_info{id="qemu/101", node="pve2", effect="storage", cause="too_few_osds"} = 1
+    fires:
+      CephIOPaused: 3m
+      CephPGsInactive: 30s
+
+  - name: a node is cut off from Ceph, and another one has quorum alone
+    series:
+      - 1 quorate_node_lacks_ceph{node="pve1"} = 1
+      - 12 corosync_member_up{node="pve3"} = 0
+    fires:
+      CephNodeCutOff{node="pve1"}: 1m30s
+      ClusterSplitView: 1m15s
+      NodeDown{node="pve3"}: 30s
+
+  - name: the hardware of a node fails, and only one of its hot sensors can be trusted
+    series:
+      - 3 quorate_root_filesystem_failed{node="pve3"} = 1
+      - 3 quorate_md_array_state{node="pve3", pool="md0", state="failed"} = 1
+      - 3 quorate_md_array_state{node="pve3", pool="md1", state="degraded"} = 1
+      - 3 quorate_local_pool_full{node="pve3", pool="pve/data"} = 1
+      - 3 node_hwmon_chip_names{chip="cpu", chip_name="k10temp"} = 1
+      - 3 node_hwmon_sensor_label{chip="cpu", sensor="temp1", label="Tctl"} = 1
+      - 3 node_hwmon_sensor_label{chip="cpu", sensor="temp2", label="Tdie"} = 1
+      - 3 node_hwmon_temp_celsius{chip="cpu", sensor="temp1"} = 120
+      - 3 node_hwmon_temp_celsius{chip="cpu", sensor="temp2"} = 97
+      - 3 node_hwmon_chip_names{chip="board", chip_name="nct6798"} = 1
+      - 3 node_hwmon_temp_celsius{chip="board", sensor="temp1"} = 110
+      - 3 node_hwmon_temp_crit_celsius{chip="board", sensor="temp1"} = 100
+      - 3 node_hwmon_temp_celsius{chip="acpi", sensor="temp1"} = 28
+      - 3 node_hwmon_temp_crit_celsius{chip="acpi", sensor="temp1"} = 20
+      - 3 node_hwmon_temp_celsius{chip="acpi", sensor="temp2"} = 127
+      - 3 node_hwmon_temp_crit_celsius{chip="acpi", sensor="temp2"} = 100
+    fires:
+      RootFileSystemFailed{node="pve3"}: 0s
+      LocalPoolFull{node="pve3", pool="pve/data"}: 0s
+      RAIDArrayFailed{node="pve3", pool="md0"}: 1m
+      TemperatureCritical{node="pve3", chip="cpu", sensor="temp2"}: 2m

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -74,6 +75,67 @@ func GuestsWithoutStorage(s cluster.State) (all []pve.Guest) {
 		}
 	}
 	return all
+}
+
+// A CephFault is a fault of Ceph that blocks the disks of guests, and has an alert of its own.
+type CephFault string
+
+// The faults of Ceph. TooFewOSDs stands for PGsInactive while no manager counts the placement groups.
+const (
+	PGsInactive CephFault = "pgs_inactive"
+	TooFewOSDs  CephFault = "too_few_osds"
+	IOPaused    CephFault = "ceph_paused"
+	OSDIsFull   CephFault = "osd_full"
+	NetworkDown CephFault = "ceph_network"
+)
+
+// CephFaultsOf returns the fault of Ceph that explains why each of some GuestsWithoutStorage hangs. It leaves out a guest that has lost
+// another storage.
+func CephFaultsOf(s cluster.State, guests []pve.Guest) map[pve.GuestID]CephFault {
+	if len(guests) == 0 {
+		return nil
+	}
+
+	blocking := blockingCephFault(s.Ceph)
+	networks := cephNetworkProblems(s)
+	outsideCeph := slices.DeleteFunc(criticalStorages(s), func(c StorageCondition) bool { return c.InCeph() })
+
+	all := map[pve.GuestID]CephFault{}
+	for _, g := range guests {
+		switch other, _ := diskCondition(s, g, outsideCeph); {
+		case other.Severity == cluster.Critical:
+		case blocking != "":
+			all[g.ID()] = blocking
+		case isCutOff(networks, g.Node, cluster.CephPublicNetwork) && s.Ceph != nil && s.Ceph.Silent:
+			all[g.ID()] = NetworkDown
+		}
+	}
+	return all
+}
+
+func blockingCephFault(c *cluster.Ceph) CephFault {
+	switch {
+	case c.BlockedPGs() > 0:
+		return PGsInactive
+	case hasTooFewOSDs(c):
+		return TooFewOSDs
+	case c.StopsIO():
+		return IOPaused
+	case c.HasCheck(cephhealth.OSDFull):
+		return OSDIsFull
+	}
+	return ""
+}
+
+// LacksCeph reports whether SourceNode has no access to Ceph: its exporter reaches no monitor, and either Proxmox VE has lost a storage of
+// RBD there too, or the network is down. The exporter alone may only lack its key.
+func LacksCeph(s cluster.State) bool {
+	if s.Remote || s.Ceph == nil || !s.Ceph.Silent {
+		return false
+	}
+
+	isLost := func(v cluster.Storage) bool { return v.Node == s.SourceNode && v.Type == "rbd" && !v.Available }
+	return slices.ContainsFunc(s.Storages, isLost) || isCutOff(cephNetworkProblems(s), s.SourceNode, cluster.CephPublicNetwork)
 }
 
 // GuestsOnSilentCeph returns the watched guests that run with disks in Ceph while the monitors do not answer. It is unknown whether these

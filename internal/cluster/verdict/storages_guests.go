@@ -40,6 +40,24 @@ func guestsWithDisks(s cluster.State, v cluster.Storage, nodes []string) (all []
 	return all
 }
 
+// OnlyOnMissingStorage returns the running guests that have all their disks on one storage, which their node reports as not available.
+// The values are indexes of s.Storages.
+func OnlyOnMissingStorage(s cluster.State) map[pve.GuestID]int {
+	all := map[pve.GuestID]int{}
+	for i, v := range s.Storages {
+		if n, _ := s.Node(v.Node); v.Available || !n.Online || n.Silent {
+			continue
+		}
+		for _, g := range s.Running(v.Node) {
+			storages, _ := disksOn(s, g)
+			if len(storages) > 0 && !slices.ContainsFunc(storages, func(name string) bool { return name != v.Name }) {
+				all[g.ID()] = i
+			}
+		}
+	}
+	return all
+}
+
 // isInPool reports whether a storage is known to be in a local pool.
 func isInPool(s cluster.State, storage string, p cluster.LocalPool) bool {
 	if s.Failover == nil {

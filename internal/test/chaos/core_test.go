@@ -31,8 +31,8 @@ func TestTheCoreReportsGuestsThatHang(t *testing.T) {
 		osdFull:     "CephHealthError",
 		poolFull:    "CephPoolFull",
 		unfound:     "CephObjectsUnfound",
-		cephPaused:  "GuestStorageLost",
-		firewalled:  "QuorateSourceDown",
+		cephPaused:  "CephIOPaused",
+		firewalled:  "CephNodeCutOff",
 		storageAway: "GuestStorageLost",
 	} {
 		t.Run(string(fault), func(t *testing.T) {
@@ -51,6 +51,9 @@ func TestTheCoreReportsGuestsThatHang(t *testing.T) {
 			t.Logf("the core fires %v", fired)
 			if where(fired, func(a coreAlert) bool { return a.name == want }) == nil {
 				t.Errorf("%s does not fire", want)
+			}
+			if fault != storageAway && where(fired, func(a coreAlert) bool { return a.name == "GuestStorageLost" }) != nil {
+				t.Error("a fault of Ceph also fires GuestStorageLost")
 			}
 		})
 	}

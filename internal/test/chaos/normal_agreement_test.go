@@ -213,6 +213,8 @@ func withoutAnswer() map[string]answers {
 	return map[string]answers{
 		// The page of a node has these only as alerts of its pager.
 		"BackupFailed":             {page: true},
+		"CephNodeCutOff":           {page: true},
+		"TemperatureCritical":      {page: true},
 		"HAMigrationFailed":        {page: true},
 		"MigrationNotConverging":   {page: true},
 		"NodeRebootedUnexpectedly": {page: true},

@@ -11,7 +11,7 @@ import (
 
 func restartCases() []restartCase {
 	return slices.Concat(nodeRestartCases(), cephRestartCases(), guestRestartCases(), migrationRestartCases(), storageRestartCases(),
-		jobRestartCases(), storedBackupCases(), earlyRestartCases(), insideRestartCases())
+		jobRestartCases(), storedBackupCases(), earlyRestartCases(), outageRestartCases(), insideRestartCases())
 }
 
 func nodeRestartCases() []restartCase {

@@ -88,7 +88,7 @@ func TestRebootsInARowAreNoFaultThatComesAndGoes(t *testing.T) {
 }
 
 func recurringCases() []shapeCase {
-	return slices.Concat(recurringNodeCases(), recurringCephCases(), recurringGuestCases(), recurringStorageCases(), recurringInsideCases())
+	return slices.Concat(recurringNodeCases(), recurringCephCases(), recurringGuestCases(), recurringStorageCases(), recurringOutageCases(), recurringInsideCases())
 }
 
 // restartCaseNamed returns a case of the restarts, with other alerts if some are given.
@@ -268,6 +268,8 @@ func alertsThatDoNotRecur() []missingCase {
 		{"ThinPoolMetadataFull", "", "the pool stays read-only until a person repairs it"},
 		{"StorageUnavailable", tokenWay, "the API shows a storage as available for 5 minutes after each moment in which it has worked"},
 		{"NodeStatusUnknown", "", "the API repeats each report of pvestatd for 5 minutes, so the next silence is a new fault"},
+		{"RootFileSystemFailed", "", "it stays read-only until a reboot"},
+		{"TemperatureCritical", "", "a CPU under load reaches its limit again and again, which is routine"},
 		{"DiskWearOut", "", "wear only grows"},
 		{"NodeClockWrong", "", "a clock that was set needs days to drift by a minute again"},
 		{"DiskFailing", tokenWay, "a token reads a good disk twice a day, so it cannot see a verdict that changes within minutes"},

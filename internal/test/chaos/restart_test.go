@@ -38,7 +38,14 @@ type missingCase struct {
 // alertsWithoutCases returns the alerts that have no case at all, in any shape.
 func alertsWithoutCases() []missingCase {
 	const ofPrometheus = "its fault is in the setup of Prometheus or in the version of the exporter, and needs no state"
+	const ofHardware = "a token does not have this alert: the API does not show it"
 	return []missingCase{
+		{"CephNodeCutOff", tokenWay, "a token does not have this alert: it sees only that the storage is lost"},
+		{"LocalPoolFull", tokenWay, ofHardware},
+		{"RAIDArrayFailed", tokenWay, ofHardware},
+		{"RootFileSystemFailed", tokenWay, ofHardware},
+		{"TemperatureCritical", tokenWay, ofHardware},
+		{"ClusterSplitView", "", "its rule compares what corosync shows on the nodes now, and needs no state"},
 		{"CorosyncLinkDown", tokenWay, "a token does not have this alert: the API does not show the links"},
 		{"NodeClusterServiceDown", tokenWay, "a token does not have this alert: such a node is offline in the API"},
 		{"QuorateDown", tokenWay, "a token does not have this alert: it has only one exporter"},

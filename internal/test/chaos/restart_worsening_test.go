@@ -36,7 +36,7 @@ func (r *restartRun) checkWorseningFault(c shapeCase) {
 }
 
 func worseningCases() []shapeCase {
-	return slices.Concat(worseningNodeCases(), worseningCephCases(), worseningGuestCases(), worseningStorageCases(), worseningInsideCases())
+	return slices.Concat(worseningNodeCases(), worseningCephCases(), worseningGuestCases(), worseningStorageCases(), worseningOutageCases(), worseningInsideCases())
 }
 
 // leadsTo returns a case in which something happens when its alerts fire, and other alerts must then fire.

@@ -59,7 +59,16 @@ func (v viewpoint) pools() hardware.Pools {
 	if v.hasOn(v.self, thinPoolFull) {
 		thin.MetadataUsed = 98
 	}
-	return hardware.Pools{Node: v.self.name, ReadAt: v.clock(v.now), ZFS: []hardware.ZFSPool{zfs}, Thin: []hardware.ThinPool{thin}}
+	thin.Full = v.hasOn(v.self, poolNoSpace)
+
+	all := hardware.Pools{Node: v.self.name, ReadAt: v.clock(v.now), ZFS: []hardware.ZFSPool{zfs}, Thin: []hardware.ThinPool{thin}, Root: hardware.RootOK}
+	if v.hasOn(v.self, rootFailed) {
+		all.Root = hardware.RootFailed
+	}
+	if v.hasOn(v.self, arrayFailed) {
+		all.Arrays = []hardware.Array{{Name: "md0", State: hardware.ArrayFailed}}
+	}
+	return all
 }
 
 func (v viewpoint) sensors(context.Context) ([]hardware.Sensor, error) {

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -11,7 +12,7 @@ import (
 )
 
 const (
-	tokenSequences = 30
+	tokenSequences = 30 // unless -runs has another number
 	// outageLimit is the longest time of an outage without a critical alert. A lost storage needs the longest.
 	outageLimit = 10 * time.Minute
 	// alertLag is the time after the end of a trouble in which its alert can still begin to fire.
@@ -29,8 +30,9 @@ func (t *trouble) isOutage() bool {
 // coreReasons returns the troubles that make a critical alert of the core true. The core has one alert where the full set has several.
 func coreReasons(alert string) []kind {
 	more := map[string][]kind{
-		"GuestStorageLost": {dataBlocked, monsLost, cephPaused, cephSwitchDown},
+		"GuestStorageLost": {monsLost, cephSwitchDown},
 		"CephHealthError":  {osdFull, poolFull, monDiskFull, pgsDamaged, repairFailed, unfound},
+		"HAManagerDead":    {noMaster},
 		"HAFailoverFailed": {haError, recoveryStuck, notRecovered},
 	}
 	return slices.Concat(claims[alert].kinds, more[alert])
@@ -41,7 +43,7 @@ func TestRandomFaultsWithAToken(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	t.Parallel()
 	b := coreAloneBundle(t)
-	for seed := *firstSeed; seed < *firstSeed+tokenSequences; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+uint64(cmp.Or(*runs, tokenSequences)); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { playTokenSequence(t, b, newPlan(seed)) })
 		})

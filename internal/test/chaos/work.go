@@ -168,9 +168,12 @@ func (w *world) snapshotBackup(e event) {
 // stopBackup is a backup in mode stop. It shuts the VM down with a task, and starts it without one.
 func (w *world) stopBackup(e event) {
 	g := w.pickGuest(e, func(g *guest) bool { return w.isPlainVM(g) && !g.broken })
-	if g == nil {
-		return
+	if g != nil {
+		w.backUpStopped(e, g)
 	}
+}
+
+func (w *world) backUpStopped(e event, g *guest) {
 	w.note("%s %s is backed up in mode stop", g.id(), g.name)
 	e.lasts += time.Minute
 	w.backUp(e, g, "stop")

@@ -57,6 +57,11 @@ const (
 	zfsSuspended  kind = "ZFS pool suspended"
 	thinPoolFull  kind = "thin pool full"
 	overheated    kind = "CPU too hot"
+
+	// Random sequences do not have these.
+	poolNoSpace kind = "thin pool without space"
+	arrayFailed kind = "RAID array failed"
+	rootFailed  kind = "root file system failed"
 )
 
 func conditions() []condition {

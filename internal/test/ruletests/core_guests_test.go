@@ -84,16 +84,23 @@ func namingCases() []namingCase {
 		},
 		{name: "the lost guests are unknown", alert: "NodeDown", want: nodeDown + "Its guests may be off."},
 		{
-			name: "guests without a backup", alert: "BackupFailed", value: 1,
+			name: "a guest without a backup", alert: "BackupFailed", value: 1, labels: map[string]string{"id": "qemu/101", "name": "db"},
+			want: "A backup on node pve3 has failed, so there is no new backup of vm:101 (db).",
+		},
+		{
+			name: "guests with inactive PGs", alert: "CephPGsInactive", value: 1,
 			series: []string{
-				`quorate_guest_backup_failed{node="pve3", id="qemu/101", storage="a"}`,
-				`quorate_guest_backup_failed{node="pve3", id="qemu/101", storage="b"}`,
-				`quorate_guest_backup_failed{node="pve3", id="lxc/102", storage="a"}`,
-				`quorate_guest_backup_failed{node="pve2", id="qemu/103", storage="a"}`,
-				`pve_guest_info{node="pve1", id="qemu/101", name="db"}`,
-				`pve_guest_info{node="pve2", id="qemu/103", name="elsewhere"}`,
+				`quorate_guest_affected_info{node="pve1", id="qemu/101", name="db", effect="storage", cause="pgs_inactive"}`,
+				`quorate_guest_affected_info{node="pve1", id="qemu/102", name="on-the-nas", effect="storage"}`,
 			},
-			want: "A backup on node pve3 has failed, so there is no new backup of ct:102, vm:101 (db).",
+			want: "Some placement groups in Ceph are inactive. A guest hangs when it uses one of them. These have disks in Ceph: vm:101 (db). " +
+				`This alert also ends if Ceph stops answering, so "resolved" is no proof.`,
+		},
+		{
+			name: "the guests of a node without Ceph", alert: "CephNodeCutOff", value: 1,
+			series: []string{`quorate_guest_affected_info{node="pve3", id="qemu/101", name="db", effect="monitors"}`},
+			want:   "Node pve3 cannot reach Ceph, although other nodes can. Its guests with disks there hang: vm:101 (db). HA does not move them.",
+			step:   "On pve3, check the link of the Ceph network with `ip -br link`, and undo the last change of the firewall.",
 		},
 		{
 			name: "the guests of the backup are unknown", alert: "BackupFailed", value: 1,

@@ -76,12 +76,14 @@ func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 
 // Users route by these labels. Each line has a released alert, its severity and subject, and the labels of its object.
 func TestCoreKeepsTheReleasedNamesAndLabels(t *testing.T) {
-	const released = `BackupFailed warning backups node
+	const released = `BackupFailed warning backups id name node
 CephHealthError critical ceph name
 CephHealthWarning warning ceph name
+CephIOPaused critical ceph
 CephMonDown warning ceph ceph_daemon node
 CephMonitorsUnreachable critical ceph
 CephNoActiveMgr critical ceph
+CephNodeCutOff critical ceph node
 CephOSDDown warning ceph ceph_daemon hostname node
 CephOSDFlapping warning ceph hostname node
 CephOSDNearFull warning ceph
@@ -92,6 +94,7 @@ CephPoolFull critical ceph
 CephPoolNearFull warning ceph pool
 ClusterQuorumAtRisk warning quorum
 ClusterQuorumLost critical quorum
+ClusterSplitView critical quorum
 ClusterUnreachable critical quorum
 ContainerDiskFull critical guests id name node
 ContainerDiskNearFull warning guests id name node
@@ -100,8 +103,8 @@ CorosyncLinkDown warning links link
 CorosyncQdeviceLost warning quorum
 DiskFailing warning hardware model node serial
 DiskWearOut warning hardware model node serial
-GuestBackupCorrupt warning backups id storage
-GuestBackupMissing warning backups id storage
+GuestBackupCorrupt warning backups id name storage
+GuestBackupMissing warning backups id name storage
 GuestBackupOld warning backups id storage
 GuestDown critical guests id name
 GuestNotBackedUp warning backups
@@ -111,6 +114,7 @@ HAFailoverFailed critical ha id node
 HALRMDead warning ha node
 HAManagerDead critical ha
 HAMigrationFailed warning migration id node target
+LocalPoolFull critical hardware node pool
 MigrationLongPause warning migration id vmid
 MigrationNotConverging warning migration id vmid
 MonitoringDiskNearFull warning exporter
@@ -132,10 +136,13 @@ QuorateFaultsNotSaved warning exporter node
 QuorateNoTargets warning exporter
 QuorateSourceDown warning exporter source
 QuorateTokenExpires warning exporter
+RAIDArrayFailed critical hardware node pool
 ReplicationFailed warning backups id
+RootFileSystemFailed critical hardware node
 StorageFull critical backups node storage
 StorageNearFull warning backups node storage
 StorageUnavailable warning backups storage
+TemperatureCritical critical hardware chip node sensor
 ThinPoolMetadataFull critical hardware node pool
 ThinPoolMetadataNearFull warning hardware node pool
 VMDiskFull critical guests id mountpoint name
