@@ -3,6 +3,7 @@ package stack_test
 import (
 	"errors"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,13 +25,43 @@ var (
 	theirOutage = []string{"alertname=NodeDown", "severity=critical"}
 )
 
+var retentionArgs = regexp.MustCompile(` --storage.tsdb.retention.time=90d --storage.tsdb.retention.size=[1-9]\d*MB`)
+
+func TestAnUpgradeGivesOurPrometheusItsRetentionUnlessItHasOne(t *testing.T) {
+	const file = "/etc/default/prometheus"
+	d := newDebian(t).withTools()
+	run := d.cluster("pve", 9921, topic)
+	d.connect(run)
+	restartWith := func(args string) {
+		d.write(file, retentionArgs.ReplaceAllString(d.read(file), args))
+		if err := d.onUnit("restart", prometheus); err != nil {
+			t.Fatal(err)
+		}
+	}
+	lastArgs := func() string { return d.startedAs[prometheus][len(d.startedAs[prometheus])-1] }
+
+	restartWith("") // as 0.15.0 has installed it
+	wantText(t, d.connect(run), "so that Prometheus keeps 90 days of history, in at most ")
+	if !retentionArgs.MatchString(lastArgs()) {
+		t.Errorf("Prometheus runs with %s", lastArgs())
+	}
+
+	restartWith(" --storage.tsdb.retention.time=2y")
+	wantNoText(t, d.connect(run), "90 days")
+	wantNoText(t, d.read(file), "90d", "retention.size")
+}
+
 func TestNewServicesListenOnlyOnThisMachineFromTheirFirstStart(t *testing.T) {
 	d := newDebian(t).withTools()
 	plan := d.connect(d.cluster("pve", 9921, topic))
 
-	wantText(t, plan, "install Debian's prometheus and prometheus-alertmanager")
+	wantText(t, plan, "install Debian's prometheus and prometheus-alertmanager", "keeps 90 days of history, in at most ")
+	retention := retentionArgs.FindString(d.read("/etc/default/prometheus"))
+	if retention == "" {
+		t.Error("Prometheus has no limits for its history")
+	}
 	for unit, want := range map[string]string{
-		prometheus:   "--web.listen-address=" + d.address(prometheus) + " --rules.alert.for-grace-period=0s",
+		prometheus:   "--web.listen-address=" + d.address(prometheus) + " --rules.alert.for-grace-period=0s" + retention,
 		alertmanager: "--web.listen-address=" + d.address(alertmanager) + " --cluster.listen-address= --web.config.file=" + d.Path(webConfig),
 	} {
 		if starts := slices.Compact(d.startedAs[unit]); !slices.Equal(starts, []string{want}) {

@@ -185,11 +185,17 @@ func (s *Stack) planFirstFiles(svc service) ([]engine.Change, error) {
 		if len(args) > 0 { // left by a package that was removed
 			args = append(args, '\n')
 		}
+		first := strings.Join(svc.args, " ")
+		text := fmt.Sprintf("write %s, so that %s listens only on %s", svc.argsFile(), svc.title, svc.address)
+		if svc.unit == s.prometheus.unit && s.retentionSize > 0 {
+			first += " " + s.retentionArgs()
+			text += ", and " + s.retentionText()
+		}
 		files = append(files, machine.File{
 			Path: svc.argsFile(),
-			Data: fmt.Appendf(args, "%s It listens only on this machine, because it has no TLS.\nARGS=%q\n", installedMarker, strings.Join(svc.args, " ")),
+			Data: fmt.Appendf(args, "%s It listens only on this machine, because it has no TLS.\nARGS=%q\n", installedMarker, first),
 			Mode: 0o644,
-			Text: fmt.Sprintf("write %s, so that %s listens only on %s", svc.argsFile(), svc.title, svc.address),
+			Text: text,
 		})
 	}
 

@@ -33,9 +33,13 @@ func (s *Stack) planPrometheus(ctx context.Context) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	retention, err := s.planRetention()
+	if err != nil {
+		return nil, err
+	}
 
-	changes := slices.Concat(u.writes, edit, u.undo, flag, u.advice)
-	load, err := s.planStart(ctx, svc, hasWrites(changes), hasWrites(flag))
+	changes := slices.Concat(u.writes, edit, u.undo, flag, retention, u.advice)
+	load, err := s.planStart(ctx, svc, hasWrites(changes), hasWrites(flag) || hasWrites(retention))
 	if err != nil {
 		return nil, err
 	}

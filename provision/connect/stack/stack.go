@@ -67,6 +67,7 @@ type Stack struct {
 	hosts                    []string      // the names of this machine, localhost first
 	running                  bundle.Others // what the user's Prometheus scrapes
 	core                     *coreInUse    // can be nil
+	retentionSize            int64         // in bytes; 0 unless our Prometheus gets its retention in this run
 
 	stored setup // before this run
 	want   setup // after it
@@ -89,6 +90,9 @@ func Open(ctx context.Context, m *machine.Machine, settings Settings) (*Stack, e
 		return nil, err
 	}
 	if err := s.chooseSetup(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.chooseRetention(); err != nil {
 		return nil, err
 	}
 	s.core = s.readCoreInUse(ctx)
