@@ -24,6 +24,26 @@ func TestAMessageLinksToThePageOfItsCluster(t *testing.T) {
 	am.wantShort(t, []string{"Status page: https://proxy/lab/\n"}, "mail.text/plain")
 }
 
+func TestAMessageLinksToThePageOfItsGuestOrNode(t *testing.T) {
+	am := startWithTheExample(t)
+	for name, c := range map[string]struct{ id, vmid, node, want string }{
+		"guest":     {id: "lxc/101", node: "pve3", want: "?guest=101"},
+		"migration": {vmid: "102", node: "pve3", want: "?guest=102"},
+		"node":      {id: "storage/pve3/nas", node: "pve3", want: "?node=pve3"},
+		"odd":       {node: "a&b c"},
+	} {
+		a := firing("critical", name, "A. First step: Try ping.")
+		a.Labels["alertname"] = name
+		a.Labels["status_page"] = "https://" + name + "/"
+		a.Labels["id"] = c.id
+		a.Labels["vmid"] = c.vmid
+		a.Labels["node"] = c.node
+
+		am.post(t, a)
+		am.wantShort(t, []string{"Status page: https://" + name + "/" + c.want + "\n"}, "mail.text/plain")
+	}
+}
+
 // The default link is to the web interface of Alertmanager, which Debian 12's package lacks.
 func TestTheTitleInSlackLinksToTheStatusPage(t *testing.T) {
 	example := string(must(os.ReadFile(examplesDir + "alertmanager.yml")))

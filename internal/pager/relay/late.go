@@ -248,7 +248,7 @@ func (e *evidence) annotationLines(ctx context.Context, a Alert) (lines []string
 
 	a = e.relay.withLiveLinks(ctx, a)[0]
 	if a.page != "" {
-		lines = append(lines, "Status page: "+a.page)
+		lines = append(lines, "Status page: "+a.subjectPage())
 	}
 	if u := a.Annotations[runbookAnnotation]; u != "" {
 		lines = append(lines, "Runbook: "+u)

@@ -177,7 +177,7 @@ func (b *bodyBuilder) advice(a Alert) {
 		b.line("First step: %s", plaintext.Line(step))
 	}
 	if a.page != "" {
-		b.line("Status page: %s", a.page)
+		b.line("Status page: %s", a.subjectPage())
 	}
 	if runbook := a.Annotations[runbookAnnotation]; runbook != "" {
 		b.line("Runbook: %s", runbook)

@@ -7,12 +7,14 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 const (
@@ -61,6 +63,17 @@ func (r *Relay) withLiveLinks(ctx context.Context, all ...Alert) []Alert {
 		all[i].Annotations[runbookAnnotation] = link
 	}
 	return all
+}
+
+// subjectPage returns the link to the page of the guest or node that an alert is about, or else to the status page itself.
+func (a Alert) subjectPage() string {
+	if id, isGuest := pve.ParseGuestID(cmp.Or(a.Labels["id"], a.Labels["vmid"])); isGuest {
+		return a.page + "?guest=" + strconv.Itoa(id.VMID)
+	}
+	if node := a.Labels["node"]; node != "" {
+		return a.page + "?node=" + url.QueryEscape(node)
+	}
+	return a.page
 }
 
 // bestBase returns the base URL of the exporter to link to, or "" if there is none. It prefers the pager's own node. It skips a node that

@@ -109,6 +109,10 @@ func (s *connectSite) loseANode(t *testing.T, output, title string) {
 	const chart = `<polyline points="\d`
 	link = firstGroup(t, message, linkPattern)
 	s.awaitOnPage(t, output, link, "NOT HEALTHY", "pve3 is offline", chart)
+	link, isOfNode := strings.CutSuffix(link, "?node=pve3")
+	if !isOfNode {
+		t.Errorf("the message links to %s, and not to the page of its node", link)
+	}
 
 	pagePolling.Eventually(t, func() error {
 		page, err := s.openPage(t, output, link)

@@ -98,7 +98,7 @@ func TestTheChatsOfChapter1GetTheWordsOfTheMail(t *testing.T) {
 	site.prometheus = prom.Direct(startMailingPrometheus(t, readExample(t, "../alerts/core.yaml"), job, alertmanager), "")
 	site.awaitSeries(t, `sum(pve_onboot_status) == 40 and sum(pve_up{id=~"qemu/.+"}) == 42`)
 
-	const links = `\n+Runbook: https://\S+\.md\n(?s:.*)Status page: http://monitor:9921/$`
+	const links = `\n+Runbook: https://\S+\.md\n(?s:.*)Status page: http://monitor:9921/(\?node=pve\d)?$`
 	odd := regexp.QuoteMeta("(" + oddName + ")")
 
 	for i := range crashed {
@@ -118,7 +118,7 @@ func TestTheChatsOfChapter1GetTheWordsOfTheMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantInEach(t, chats, `No longer reported: "pve: Guest vm:200 `+odd+` does not run"`,
-		`To confirm the repair, open the status page\.\n+Status page: http://monitor:9921/$`)
+		`To confirm the repair, open the status page\.\n+Status page: http://monitor:9921/\?guest=200$`)
 
 	mail := strings.NewReplacer("Subject: ", "", "db1", oddName).Replace(manualBlock(t, "01-token.md", "What a mail says"))
 	for _, c := range chats {
