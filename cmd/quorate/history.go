@@ -21,9 +21,12 @@ import (
 )
 
 func newHistoryCommand(app *kingpin.Application) subcommand {
-	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers.")
+	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers. Also shows the availability of each node and guest.")
 	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
-	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").String()
+	var hasSince bool
+	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").IsSetByUser(&hasSince).String()
+	availability := c.Flag("availability", "Show for each node and guest the share of the time in which it ran when it should, and its outages. Without --since, the period is 30 days.").Bool()
+	month := c.Flag("month", "Show the availability in this month, such as 2026-03, or last.").PlaceHolder("MONTH").String()
 	prometheus := c.Flag("prometheus", "Read this Prometheus instead of the pagers. With the core rules, only outages of nodes and guests, and alerts are listed.").Envar(prometheusVariable).PlaceHolder("URL").String()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -36,20 +39,40 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			return exitSyntax, fmt.Errorf("--since: %q is not in the past: write it as 12h or 7d", *since)
 		}
 
+		period := history.Period{From: from, To: to}
+		switch {
+		case *month != "" && hasSince:
+			return exitSyntax, errors.New("--month and --since both set the period: use one of them")
+		case *month != "":
+			if period, err = history.ParseMonth(*month, to); err != nil {
+				return exitSyntax, fmt.Errorf("--month: %w", err)
+			}
+		case *availability && !hasSince:
+			period = history.Last30Days(to)
+		}
+		wantsAvailability := *availability || *month != ""
+
 		var report history.Report
+		var shares history.Availability
+		read := func(ctx context.Context, sources []history.Source) (code int, err error) {
+			if wantsAvailability {
+				shares, report.Unread, err = history.ReadAvailability(ctx, sources, period)
+			} else {
+				report, err = history.ReadAll(ctx, sources, from, to)
+			}
+			return exitFailed, err
+		}
 		readOne := func(address string) (code int, err error) {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 			defer cancel()
-			report, err = history.Read(ctx, prom.Proxied(address, "").WithBundleNames(), from, to)
-			return exitFailed, err
+			return read(ctx, []history.Source{{Pager: prom.Proxied(address, "").WithBundleNames()}})
 		}
 		readAll := func(ctx context.Context, conn connection) (code int, err error) {
 			sources := remote.HistorySources(ctx, conn.fleet, conn.spec.NodeNames()...)
 			if len(sources) == 0 {
 				return exitFailed, errors.New("no node has a pager: install it with `quorate pager install`, or name a Prometheus with --prometheus")
 			}
-			report, err = history.ReadAll(ctx, sources, from, to)
-			return exitFailed, err
+			return read(ctx, sources)
 		}
 
 		var code int
@@ -73,7 +96,12 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			fmt.Fprintln(stderr, note)
 		}
 
-		if *f.format == provision.FormatJSON {
+		switch isJSON := *f.format == provision.FormatJSON; {
+		case wantsAvailability && isJSON:
+			return 0, writeCompactJSON(stdout, shares)
+		case wantsAvailability:
+			return 0, shares.Write(stdout)
+		case isJSON:
 			events := append([]history.Event{}, report.Events...) // without events, JSON must have [] and not null
 			return 0, writeCompactJSON(stdout, map[string]any{"from": from, "to": to, "events": events})
 		}

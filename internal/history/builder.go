@@ -10,6 +10,7 @@ import (
 type builder struct {
 	reader
 	ctx    context.Context
+	since  time.Time // the start that was asked for; the reader begins later if Prometheus has no older data
 	events []Event
 
 	pagers      []reader // one for each pager, each for the whole period and with that pager's steady periods for the nodes

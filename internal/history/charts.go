@@ -1,138 +1,192 @@
 package history
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/text/human"
-	"github.com/quorate/quorate/internal/text/metricname"
+	"github.com/quorate/quorate/internal/parallel"
 )
 
-// A Chart is a line of values over the last 24 hours.
-type Chart struct {
-	Title  string
-	Now    string   // the last value; "" if it is 15 minutes old or older
-	Lines  []string // the points of each SVG polyline, in an area of 240 by 40; a gap in the data starts a new polyline
-	Values []Tick   // of the vertical axis, from the top
-	Times  []Tick   // of the horizontal axis, from the left
+// Charts are the charts of one subject. They share their axis of time, and their marks.
+type Charts struct {
+	Period               // from the first value, if that is later than the start that was asked for
+	Step   time.Duration // value i of a line is the highest one between From + i*Step and one step later
+	All    []Chart       // without those that have no value
+	Marks  []Mark
 }
 
-// A Tick is a label of an axis.
-type Tick struct {
-	Text    string
-	Percent int // distance from the start of the axis
+// A Chart has some lines with one unit.
+type Chart struct {
+	Title string
+	Unit  Unit
+	Lines []Line
 }
+
+// A Line has a value for each step, or NaN if Prometheus has none.
+type Line struct {
+	Name    string
+	IsLimit bool // it is the size that the other lines can reach
+	Values  []float64
+}
+
+// A Unit says what the values of a chart are.
+type Unit int
+
+// The units.
+const (
+	Ratio Unit = iota // from 0 to 1
+	Bytes
+	BytesPerSecond
+	Number
+)
 
 const (
-	chartWidth, chartHeight = 240, 40
-	chartStep               = 15 * time.Minute
-	hoursPerTick            = 6
+	// maxPoints is about the width of a chart on a phone, so that one point stays visible.
+	maxPoints = 360
+	// parallelCharts is the number of queries for one page that run together.
+	parallelCharts = 3
 )
 
-// A chartQuery says what a chart shows.
-type chartQuery struct {
-	title, expr string
-	text        func(float64) string
-	top         float64 // the smallest maximum of the vertical axis; it is doubled until all values fit
+// stepFor returns the step of the charts of a period.
+func stepFor(length time.Duration) time.Duration {
+	const s, m, h = time.Second, time.Minute, time.Hour
+	for _, step := range []time.Duration{15 * s, 30 * s, m, 2 * m, 5 * m, 10 * m, 15 * m, 30 * m, h, 2 * h, 3 * h} {
+		if length <= maxPoints*step {
+			return step
+		}
+	}
+	return 6 * h
 }
 
-func percent(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
+// newCharts returns the axis for a period. Its steps begin at multiples of their length, so that a line keeps its shape in a refresh.
+func newCharts(p Period) Charts {
+	step := stepFor(p.To.Sub(p.From))
+	p.From = p.From.Truncate(step)
+	return Charts{Period: p, Step: step}
+}
 
-func byteRate(v float64) string { return human.Size(v) + "/s" }
+// points returns the number of values in a line. The last step can be incomplete.
+func (c Charts) points() int { return max(int((c.To.Sub(c.From)+c.Step-1)/c.Step), 1) }
 
-// chartQueries returns the queries of the charts. They read no recorded series, so they work with both sets of rules.
-func chartQueries() []chartQuery {
-	const ofNodes = `id=~"node/.+"`
-	rate := func(counter string) string { return "deriv(" + withAnyPrefix(counter, "") + "[15m])" }
+// A chartReader reads the charts of one subject from one Prometheus.
+type chartReader struct {
+	ctx   context.Context
+	api   v1.API
+	names catalog
+	axis  Charts
+}
 
-	cpu := withAnyPrefix(metricname.PVECPUUsageRatio, ofNodes)
-	memory := withAnyPrefix(metricname.PVEMemoryUsageBytes, ofNodes) + " / " + withAnyPrefix(metricname.PVEMemorySizeBytes, ofNodes)
-	osds := withAnyPrefix(metricname.CephOSDStatBytesUsed, "") + " / (" + withAnyPrefix(metricname.CephOSDStatBytes, "") + " > 0)"
-	poolTraffic := rate(metricname.CephPoolReadBytes) + " + " + rate(metricname.CephPoolWrittenBytes)
-	// The API has no counters of pools, but the current rates of all pools together.
-	traffic := fmt.Sprintf(`sum(clamp_min(max by (cluster, pool_id) (%s), 0))
-		or sum(max by (cluster, operation) (avg_over_time(quorate_ceph_client_bytes_per_second[15m])))`, fromQuorate(poolTraffic))
+// readCharts returns the charts without their marks.
+func readCharts(ctx context.Context, api v1.API, s Subject, p Period) (*chartReader, Charts, error) {
+	names, err := readCatalog(ctx, api, p.From, p.To)
+	if err != nil {
+		return nil, Charts{}, err
+	}
+	r := &chartReader{ctx: ctx, api: api, names: names, axis: newCharts(p)}
 
-	return []chartQuery{
-		{"CPU of the busiest node", "max(" + fromQuorate(cpu) + ")", percent, 1},
-		{"Memory of the fullest node", "max(" + fromQuorate(memory) + ")", percent, 1},
-		{"Fullest OSD", "max(" + fromQuorate(osds) + ")", percent, 1},
-		{"Data that guests read and write in Ceph", traffic, byteRate, 1024},
+	queries := s.charts()
+	first, err := r.fitAxis(queries[0].lines[0])
+	if err != nil {
+		return nil, Charts{}, err
+	}
+
+	var lines []lineQuery
+	for _, q := range queries {
+		lines = append(lines, q.lines...)
+	}
+	others, err := parallel.MapLimit(lines[1:], parallelCharts, r.readLine)
+	values := append([][]float64{first}, others...)
+
+	c := r.axis
+	for _, q := range queries {
+		chart := Chart{Title: q.title, Unit: q.unit}
+		for _, l := range q.lines {
+			if firstValue(values[0]) >= 0 {
+				chart.Lines = append(chart.Lines, Line{Name: l.name, IsLimit: l.isLimit, Values: values[0]})
+			}
+			values = values[1:]
+		}
+		if slices.ContainsFunc(chart.Lines, func(l Line) bool { return !l.IsLimit }) {
+			c.All = append(c.All, chart)
+		}
+	}
+	return r, c, firstError(err)
+}
+
+// fitAxis moves the start of the axis to the first value of a line, and returns that line. A shorter axis has shorter steps, so the data
+// of ten minutes is a line and not a dot.
+func (r *chartReader) fitAxis(q lineQuery) ([]float64, error) {
+	for {
+		values, err := r.readLine(q)
+		empty := firstValue(values)
+		if err != nil || empty <= 0 {
+			return values, err
+		}
+
+		fitted := newCharts(Period{From: r.axis.From.Add(time.Duration(empty) * r.axis.Step), To: r.axis.To})
+		isSameStep := fitted.Step == r.axis.Step
+		r.axis = fitted
+		if isSameStep {
+			return values[empty:], nil
+		}
 	}
 }
 
-// fromQuorate leaves out the results of other exporters, which can have the same metric names.
-func fromQuorate(expr string) string {
-	return expr + " and on (cluster, job, instance) " + metricname.SourceUp
+// firstValue returns the index of the first value that exists, or -1.
+func firstValue(values []float64) int {
+	return slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
 }
 
-// charts reads the charts of the status page. A chart without data is left out. After an error, it still reads the others.
-func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
-	r.step = chartStep
-	for _, q := range chartQueries() {
-		var values []model.SamplePair // of the only series
-		err := r.eachSeries(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
-		if err != nil {
-			failed = cmp.Or(failed, err)
-			continue
-		}
+// readLine returns a value for each step.
+func (r *chartReader) readLine(q lineQuery) ([]float64, error) {
+	c := r.axis
+	steps := v1.Range{Start: c.From.Add(c.Step), End: c.From.Add(time.Duration(c.points()) * c.Step), Step: c.Step}
+	answer, _, _, err := r.api.QueryRange(r.ctx, q.expr(r), steps)
+	found, err := typedResult[model.Matrix](answer, err)
+	if err != nil {
+		return nil, err
+	}
 
-		values = slices.DeleteFunc(values, func(v model.SamplePair) bool {
-			return math.IsNaN(float64(v.Value)) || math.IsInf(float64(v.Value), 0)
-		})
-		if len(values) > 0 {
-			all = append(all, q.draw(values, r.from, r.to))
+	values := slices.Repeat([]float64{math.NaN()}, c.points())
+	for _, series := range found {
+		for _, v := range series.Values {
+			i := int(v.Timestamp.Time().Sub(steps.Start) / c.Step)
+			if i >= 0 && i < len(values) && !math.IsInf(float64(v.Value), 0) {
+				values[i] = float64(v.Value)
+			}
 		}
 	}
-	return all, failed
+	return values, nil
 }
 
-// draw returns the chart for the period between from and to. The values must be sorted, oldest first.
-func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
-	top := q.top
-	for _, v := range values {
-		for top < float64(v.Value) {
-			top *= 2
-		}
+// highest returns a query for the highest sample of a gauge in each step. A step can be shorter than the scrape interval.
+func (r *chartReader) highest(metric, matchers string) string {
+	expr := "max_over_time(SERIES[" + seconds(r.axis.Step) + "])"
+	if r.axis.Step <= time.Minute {
+		expr += " or last_over_time(SERIES" + freshFor + ")"
 	}
-
-	c := Chart{
-		Title:  q.title,
-		Values: []Tick{{q.text(top), 0}, {q.text(top / 2), 50}, {q.text(0), 100}},
-		Times:  timeTicks(from, to),
-	}
-	for i, v := range values {
-		x := chartWidth * v.Timestamp.Time().Sub(from).Seconds() / to.Sub(from).Seconds()
-		point := fmt.Sprintf("%.1f,%.1f", x, chartHeight*(1-float64(v.Value)/top))
-		if i == 0 || v.Timestamp.Sub(values[i-1].Timestamp) > chartStep {
-			c.Lines = append(c.Lines, point) // the first point is added twice, because SVG does not draw a line of one point
-		}
-		c.Lines[len(c.Lines)-1] += " " + point
-	}
-
-	if last := values[len(values)-1]; to.Sub(last.Timestamp.Time()) < chartStep {
-		c.Now = q.text(float64(last.Value))
-	}
-	return c
+	return "max" + forEach(r.names.selectors(metric, matchers), expr)
 }
 
-// timeTicks returns a tick for each 00:00, 06:00, 12:00 and 18:00 between from and to, in the time zone of from.
-func timeTicks(from, to time.Time) (ticks []Tick) {
-	year, month, day := from.Date()
-	for hour := 0; ; hour += hoursPerTick {
-		at := time.Date(year, month, day, hour, 0, 0, 0, from.Location())
-		if at.After(to) {
-			return ticks
-		}
-		if !at.Before(from) {
-			position := 100 * at.Sub(from).Seconds() / to.Sub(from).Seconds()
-			ticks = append(ticks, Tick{Text: at.Format("15:04"), Percent: int(math.Round(position))})
-		}
+// highestRate returns a query for the highest rate of a counter in each step. The rate is that of two minutes, which have two samples at
+// any supported scrape interval. It is taken each minute, so a peak of three minutes has its full height.
+func (r *chartReader) highestRate(metric, matchers string) string {
+	expr := "rate(SERIES[2m])"
+	if r.axis.Step > time.Minute {
+		expr = "max_over_time(" + expr + "[" + seconds(r.axis.Step) + ":1m])"
 	}
+	return "max" + forEach(r.names.selectors(metric, matchers), expr)
+}
+
+// firstError returns the first of some joined errors. If Prometheus fails, all queries have the same one.
+func firstError(err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return joined.Unwrap()[0]
+	}
+	return err
 }

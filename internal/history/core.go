@@ -59,7 +59,7 @@ func readCore(ctx context.Context, api v1.API, from, to time.Time) ([]Event, err
 		return nil, errNoRules
 	}
 
-	b := &builder{reader: newReader(api, skipEmpty(ctx, api, from, to), to), ctx: ctx}
+	b := &builder{reader: newReader(api, skipEmpty(ctx, api, from, to), to), ctx: ctx, since: from}
 	if err := b.addCoreEvents(); err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (b *builder) withCoreTimes(events []Event) (_ []Event, hasCore bool, _ erro
 	if err != nil || times == nil {
 		return events, false, err
 	}
-	core := &builder{reader: b.reader, ctx: b.ctx}
+	core := &builder{reader: b.reader, ctx: b.ctx, since: b.since}
 	if err := core.addCoreEvents(); err != nil {
 		return events, false, err
 	}
@@ -160,14 +160,15 @@ func (b *builder) addCoreEvents() error {
 	}
 	b.addGapsBetween(ran)
 
-	nodes, err := b.readNodeAbsences()
+	outages, err := readOutages(b.ctx, b.reader, scope{hasGuests: true})
 	if err != nil {
 		return err
 	}
-	b.addNodeAbsences(nodes)
-	if err := b.addGuestOutages(nodes); err != nil {
+	events, err := outages.outageEvents()
+	if err != nil {
 		return err
 	}
+	b.events = append(b.events, events...)
 
 	episodes, err := b.readEpisodes(b.gapsBetween(ran))
 	if err != nil {

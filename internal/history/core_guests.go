@@ -23,12 +23,9 @@ type guestOutage struct {
 }
 
 // addGuestOutages adds the outages of guests, for a Prometheus without recording rules.
-func (b *builder) addGuestOutages(nodes []nodeAbsence) error {
-	outages, err := b.readGuestOutages(nodes)
-	if err != nil {
-		return err
-	}
-	restarts, err := b.query("max by (cluster, id) (quorate_guest_restart_timestamp_seconds)")
+func (b *outageReader) addGuestOutages() error {
+	outages := slices.Clone(b.outages)
+	restarts, err := b.ofGuests.runs(b.ctx, "max by (cluster, id) ("+b.selector(guestRestartMetric)+")")
 	if err != nil {
 		return err
 	}
@@ -47,8 +44,8 @@ func (b *builder) addGuestOutages(nodes []nodeAbsence) error {
 }
 
 // readGuestOutages returns the outages of all guests, sorted by their cluster and their guest.
-func (b *builder) readGuestOutages(nodes []nodeAbsence) (all []guestOutage, err error) {
-	guests, err := b.readSigns(nodes)
+func (b *outageReader) readGuestOutages() (all []guestOutage, err error) {
+	guests, err := b.readSigns()
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +103,7 @@ func (o guestOutage) isSideEffectOfTask() bool {
 	}
 
 	switch o.end.how {
-	case released, removed:
+	case released, justReleased, removed:
 		return true
 	case restarted:
 		hasMoved := o.end.node != o.first.label("node")
@@ -119,15 +116,15 @@ func (o guestOutage) isSideEffectOfTask() bool {
 }
 
 // readReasonsOf finds out which guests have crashed, and which have failed to start.
-func (b *builder) readReasonsOf(outages []guestOutage) error {
+func (b *outageReader) readReasonsOf(outages []guestOutage) error {
 	if len(outages) == 0 {
 		return nil
 	}
-	failovers, err := b.read("group by (cluster, id) (quorate_ha_failover_failed)")
+	failovers, err := b.ofGuests.runs(b.ctx, "group by (cluster, id) ("+b.selector(failoverFailedMetric)+")")
 	if err != nil {
 		return err
 	}
-	starts, err := b.query("max by (cluster, id) (" + metricname.GuestStartFailedTimestamp + ")")
+	starts, err := b.ofGuests.runs(b.ctx, "max by (cluster, id) ("+b.selector(metricname.GuestStartFailedTimestamp)+")")
 	if err != nil {
 		return err
 	}
@@ -238,8 +235,26 @@ func (b *builder) addOutageGroup(group []guestOutage) {
 }
 
 // text says why some guests did not work, and how that has ended.
-func (o guestOutage) text(guests string) string {
-	parts := []string{o.reasonText(guests)}
+func (o guestOutage) text(guests string) string { return o.withEnding(o.reasonText(guests)) }
+
+// ownText is text for the list of one guest, which need not name it.
+func (o guestOutage) ownText() string {
+	node := o.first.label("node")
+	switch loss := o.first.loss; {
+	case o.first.why != lostWithNode && o.first.why != stoppedWithNode:
+		return o.text(guestOf(o.span).String())
+	case o.end.how == keptProcess:
+		return "kept running while " + node + " was not in the cluster"
+	case o.first.why == stoppedWithNode:
+		return o.withEnding("off after the shutdown of " + node)
+	case loss != nil && loss.hasCrashed && !loss.hasStart:
+		return o.withEnding("off with " + node + ", for all or a part of this time")
+	}
+	return o.withEnding("off or unreachable with " + node)
+}
+
+func (o guestOutage) withEnding(reason string) string {
+	parts := []string{reason}
 	switch {
 	case o.hasFailedFailover:
 		parts = append(parts, "the failover failed")

@@ -21,11 +21,12 @@ type nodeAbsence struct {
 }
 
 // readNodeAbsences returns the absences of all nodes, sorted by their start.
-func (b *builder) readNodeAbsences() ([]nodeAbsence, error) {
-	reports, err := b.read("group by (cluster, node, departure) " + current("quorate_node_down"))
+func (b *outageReader) readNodeAbsences() ([]nodeAbsence, error) {
+	reports, err := b.ofNodes.runs(b.ctx, "group by (cluster, node, departure) "+current(nodeDownMetric))
 	if err != nil {
 		return nil, err
 	}
+	reports = b.join(reports)
 	crashes, err := b.readCrashes()
 	if err != nil {
 		return nil, err
@@ -124,9 +125,9 @@ func nodeMatchers(s span) string {
 
 // readCrashes returns an absence for each boot without a shutdown, from when the node was last seen in the cluster. Nothing else shows a
 // crash if the node was back between two scrapes, or if no node had quorum.
-func (b *builder) readCrashes() (all []nodeAbsence, err error) {
+func (b *outageReader) readCrashes() (all []nodeAbsence, err error) {
 	const uptime = metricname.UnexpectedBootUptime
-	firstReports, err := b.query(fmt.Sprintf("min by (cluster, node, boot) (%s unless %[1]s offset %.0fs)", uptime, b.step.Seconds()))
+	firstReports, err := b.ofNodes.runs(b.ctx, fmt.Sprintf("min by (cluster, node, boot) (%s unless %[1]s offset %.0fs)", uptime, b.step.Seconds()))
 	if err != nil {
 		return nil, err
 	}
@@ -149,15 +150,16 @@ func (b *builder) readCrashes() (all []nodeAbsence, err error) {
 
 // lastInCluster returns until when a node was seen in the cluster before a time, or zero if it was not.
 func (b *builder) lastInCluster(node span, before time.Time) (time.Time, error) {
-	// The range has one step, so that no older sample counts.
+	// The range has one step, so that no older sample counts. In Prometheus 2, a range includes both of its ends.
 	seen := func(metric string) string {
-		return fmt.Sprintf("last_over_time(%s{%s}[%.0fs]) == 1", metric, nodeMatchers(node), b.step.Seconds())
+		return fmt.Sprintf("last_over_time(%s{%s}[%dms]) == 1", metric, nodeMatchers(node), b.step.Milliseconds()-1)
 	}
 	byPackage := "(" + seen(metricname.CorosyncMemberUp) + " or " + seen(metricname.NodeInfo) + ")"
 	expr := "group(" + seen("quorate_remote_node_up") + " or " + withQuorum(byPackage) + ")"
 
-	for end := before.Truncate(b.step).Add(b.step); end.After(b.from); end = end.Add(-maxStepsPerQuery * b.step) {
-		runs, err := b.between(later(end.Add(-maxStepsPerQuery*b.step), b.from), end).runs(b.ctx, expr)
+	end := before.Truncate(b.step).Add(b.step)
+	for length := blockSteps * b.step; end.After(b.from); end, length = end.Add(-length), 4*length { // usually the first try has the answer
+		runs, err := b.between(later(end.Add(-length), b.from), end).runs(b.ctx, expr)
 		if err != nil {
 			return time.Time{}, err
 		}
@@ -186,22 +188,24 @@ func withCrash(all []nodeAbsence, c nodeAbsence) []nodeAbsence {
 }
 
 // addNodeAbsences adds an event for each absence.
-func (b *builder) addNodeAbsences(all []nodeAbsence) {
-	for _, a := range all {
-		var text string
-		switch {
-		case a.how == cluster.ShutDown:
-			text = "%s was shut down or rebooted"
-		case a.how == cluster.Failed && a.hasStart:
-			text = "%s lost contact with the cluster"
-		case a.hasCrashed:
-			text = "%s was not seen in the cluster, and then booted without a shutdown"
-		case a.hasStart, a.startedBefore:
-			text = "%s was not in the cluster"
-		default:
-			text = "%s was not in the cluster (it may have left earlier)"
-		}
-		b.add("node", a.span, text, a.label("node"))
+func (b *outageReader) addNodeAbsences() {
+	for _, a := range b.nodes {
+		b.add("node", a.span, "%s", a.text())
 		b.lastEvent().IsCrash = a.hasCrashed && a.how != cluster.ShutDown
 	}
+}
+
+func (a nodeAbsence) text() string {
+	node := a.label("node")
+	switch {
+	case a.how == cluster.ShutDown:
+		return node + " was shut down or rebooted"
+	case a.how == cluster.Failed && a.hasStart:
+		return node + " lost contact with the cluster"
+	case a.hasCrashed:
+		return node + " was not seen in the cluster, and then booted without a shutdown"
+	case a.hasStart, a.startedBefore:
+		return node + " was not in the cluster"
+	}
+	return node + " was not in the cluster (it may have left earlier)"
 }

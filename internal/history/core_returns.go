@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -31,10 +32,11 @@ type outageEnd struct {
 type ending int
 
 const (
-	notEnded    ending = iota
-	restarted          // it runs with a new process
-	keptProcess        // it runs with the process that it had before
-	released           // it is still off, but it need not run any more
+	notEnded     ending = iota
+	restarted           // it runs with a new process
+	keptProcess         // it runs with the process that it had before
+	released            // it is still off, but it need not run any more
+	justReleased        // it runs or need not run, and its status does not show yet which
 	removed
 )
 
@@ -84,35 +86,102 @@ func statusQuery(cluster, guests string) string {
 		info, uptime, nodes, metricname.ScrapeCollectorSuccess)
 }
 
-// readEnds sets the end of each stretch of the cluster b.cluster. It reads a guest only from the end of a stretch until it has the answer,
-// and all guests of a block together.
-func (b *builder) readEnds(open []*stretch) error {
+// A pace says how the statuses of guests are read after their stretches. An uptime gives the exact start of a guest at any step. A longer
+// step only misses a run that is shorter than two steps.
+type pace struct {
+	window     time.Duration // of one query
+	maxWindows int           // for one stretch
+	fineGuests int           // up to this number of guests in a window are read at each scrape
+	step       time.Duration // for more guests
+}
+
+const (
+	// statusLead is how long before the end of a stretch its guest is read, so that a first status is there for the comparison.
+	statusLead = maxSignLag + 2*time.Minute
+	// fineTail is the end of the period that is always read at each scrape, so that a start shows at once.
+	fineTail = 4 * time.Minute
+)
+
+// readEnds sets the end of each stretch of the cluster b.cluster. Most guests run again within hours, and the others can be off for months.
+func (b *outageReader) readEnds(open []*stretch) error {
+	late, err := b.followGuests(open, pace{window: 30 * time.Minute, maxWindows: 6, fineGuests: 20, step: 2 * time.Minute})
+	if err != nil {
+		return err
+	}
+	_, err = b.followGuests(late, pace{window: 24 * time.Hour, maxWindows: math.MaxInt, step: 10 * time.Minute})
+	return err
+}
+
+// followGuests reads a guest only from the end of a stretch until it has the answer, and all guests of a window together. It returns the
+// stretches that have no end after p.maxWindows.
+func (b *outageReader) followGuests(open []*stretch, p pace) (late []*stretch, err error) {
 	seen := guestStatuses{byGuest: map[string][]span{}, listed: map[string][]span{}}
-	for block := b.blockOf(b.from); block >= 0 && len(open) > 0; block-- {
-		readUntil := b.blockEnd(block).Add(b.step)
+	windows := map[*stretch]int{}
+	withQuorum := b.timesSeen(b.cluster, sawQuorum)
+	end := b.to.Add(b.step)
+
+	for from := b.from; len(open) > 0; {
+		first := slices.MinFunc(open, func(x, y *stretch) int { return x.to.Compare(y.to) })
+		from = later(from, first.to.Add(-statusLead).Truncate(b.step))
+		if i := slices.IndexFunc(withQuorum, func(s span) bool { return s.to.After(from) }); i >= 0 {
+			from = later(from, withQuorum[i].from)
+		} else {
+			from = end
+		}
+		until := earlier(from.Add(p.window), end)
+
 		var ids []string
 		for _, s := range open {
-			if s.isDue(readUntil) {
+			if s.to.Add(-statusLead).Before(until) {
 				ids = append(ids, s.label("id"))
+				windows[s]++
 			}
 		}
-
-		runs, err := b.eachBlock(map[int][]string{block: ids}, func(r reader, guests string) ([]span, error) {
-			return r.runs(b.ctx, statusQuery(b.cluster, guests))
-		})
-		if err != nil {
-			return err
+		step := b.step
+		if len(ids) > p.fineGuests {
+			step = p.step
 		}
-		seen.add(runs)
+		if err := b.readStatuses(&seen, ids, from, until, step); err != nil {
+			return nil, err
+		}
 
 		open = slices.DeleteFunc(open, func(s *stretch) bool {
-			if !s.isDue(readUntil) {
-				return false
+			if s.isDue(until) {
+				s.end = seen.endOf(s, until, step)
 			}
-			s.end = seen.endOf(s, readUntil, b.step)
-			return s.end.how != notEnded || !readUntil.Before(s.next)
+			isDone := s.end.how != notEnded || !until.Before(s.next)
+			if !isDone && windows[s] >= p.maxWindows {
+				late = append(late, s)
+				return true
+			}
+			return isDone
 		})
+		from = until
 	}
+	return late, nil
+}
+
+// readStatuses adds the statuses of some guests between two times.
+func (b *outageReader) readStatuses(seen *guestStatuses, ids []string, from, until time.Time, step time.Duration) error {
+	coarse := b.reader
+	coarse.step = step
+	tail := from
+	if step > b.step {
+		tail = from.Add(max(earlier(until, b.to.Add(-fineTail)).Sub(from), 0).Truncate(step))
+	}
+
+	var all []span
+	for some := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(ids))), guestsPerQuery) {
+		query := statusQuery(b.cluster, fmt.Sprintf("cluster=%q, %s", b.cluster, oneOf("id", some...)))
+		for _, r := range []reader{coarse.between(from, tail), b.between(tail, until)} {
+			runs, err := r.runs(b.ctx, query)
+			if err != nil {
+				return err
+			}
+			all = append(all, runs...)
+		}
+	}
+	seen.add(all)
 	return nil
 }
 
@@ -131,11 +200,15 @@ func (g *guestStatuses) add(runs []span) {
 func (g *guestStatuses) endOf(s *stretch, readUntil time.Time, step time.Duration) outageEnd {
 	// A person who repairs an HA guest disables it first. So a release ends an outage only if no start or further sign follows soon.
 	until := earlier(s.next, readUntil)
-	isReleased := false
+	withoutStart := notEnded
 	if !s.released.IsZero() {
 		limit := s.released.Add(maxStatusDelay)
-		isAllRead := s.isLast && until.Equal(s.next)
-		isReleased = isAllRead || !limit.After(until)
+		switch {
+		case !limit.After(until):
+			withoutStart = released
+		case s.isLast && until.Equal(s.next): // the period ends before the limit
+			withoutStart = justReleased
+		}
 		until = earlier(until, limit)
 	}
 
@@ -144,8 +217,8 @@ func (g *guestStatuses) endOf(s *stretch, readUntil time.Time, step time.Duratio
 	switch {
 	case gone.how == removed && (run.how == notEnded || gone.at.Before(run.at)):
 		return gone
-	case run.how == notEnded && isReleased:
-		return outageEnd{how: released, at: s.released}
+	case run.how == notEnded && withoutStart != notEnded:
+		return outageEnd{how: withoutStart, at: s.released}
 	}
 	return run
 }

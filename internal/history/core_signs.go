@@ -45,16 +45,16 @@ type guestSigns struct {
 }
 
 // readSigns returns the signs of each guest that has one. Their series exist only during an outage, so other guests cost nothing.
-func (b *builder) readSigns(nodes []nodeAbsence) (map[guestKey]*guestSigns, error) {
-	offSince, err := b.query("max by (cluster, node, id, name, cause) " + current("quorate_guest_off_timestamp_seconds"))
+func (b *outageReader) readSigns() (map[guestKey]*guestSigns, error) {
+	offSince, err := b.ofGuests.runs(b.ctx, "max by (cluster, node, id, name, cause) "+current(b.selector(guestOffMetric)))
 	if err != nil {
 		return nil, err
 	}
-	signs, err := b.readOutageStates(nodes)
+	signs, err := b.readOutageStates()
 	if err != nil {
 		return nil, err
 	}
-	ofNodes, err := b.readGuestsOfNodes(nodes)
+	ofNodes, err := b.readGuestsOfNodes()
 	if err != nil {
 		return nil, err
 	}
@@ -111,15 +111,15 @@ func reasonOfState(state string) outageReason {
 
 // readOutageStates returns the signs of the guests of lost nodes, and of halted VMs. It ignores exporters without quorum, because a node
 // that is cut off reports the guests of all others as lost.
-func (b *builder) readOutageStates(nodes []nodeAbsence) (all []sign, err error) {
-	const metric = "quorate_guest_outage_info"
-	times, err := b.timesOf(b.ctx, metric)
+func (b *outageReader) readOutageStates() (all []sign, err error) {
+	nodes, metric := b.nodes, b.selector(guestOutageMetric)
+	times, err := b.ofGuests.timesOf(b.ctx, metric)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, t := range times {
-		runs, err := b.between(t.from, t.to).runs(b.ctx, "group by (cluster, node, id, name, state) "+withQuorum(current(metric)))
+		runs, err := b.ofGuests.between(t.from, t.to).runs(b.ctx, "group by (cluster, node, id, name, state) "+withQuorum(current(metric)))
 		if err != nil {
 			return nil, err
 		}
@@ -142,33 +142,35 @@ func (b *builder) readOutageStates(nodes []nodeAbsence) (all []sign, err error) 
 
 // readGuestsOfNodes returns a sign for each guest that a crash or a shutdown of its node has ended. No exporter reports such a guest if
 // it starts at boot, and if the node was shut down or nothing saw it while it was off.
-func (b *builder) readGuestsOfNodes(nodes []nodeAbsence) (all []sign, err error) {
-	for i, n := range nodes {
-		why, running := lostWithNode, withAnyPrefix(metricname.PVEUp, "")+" == 1"
+func (b *outageReader) readGuestsOfNodes() (all []sign, err error) {
+	for i, n := range b.nodes {
+		why, running := lostWithNode, withAnyPrefix(metricname.PVEUp, b.guests)+" == 1"
 		switch {
 		case n.startedBefore:
 			continue
 		case n.wasShutDown:
-			why, running = stoppedWithNode, ranBeforeShutdown()
+			why, running = stoppedWithNode, ranBeforeShutdown(b.guests)
 		case !n.hasCrashed:
 			continue
 		}
 
-		there := withQuorum(withAnyPrefix(metricname.PVEGuestInfo, nodeMatchers(n.span)))
+		there := withQuorum(withAnyPrefix(metricname.PVEGuestInfo, nodeMatchers(n.span)+", "+b.guests))
 		expr := fmt.Sprintf("group by (cluster, node, id, name) (%s and on (cluster, job, instance, id) (%s))", there, running)
 		found, err := b.vector(b.ctx, expr, n.from.Add(-b.step))
 		if err != nil {
 			return nil, err
 		}
 		for _, g := range found {
-			all = append(all, sign{span: span{labels: g.Metric, from: n.from, to: n.from.Add(b.step)}, why: why, loss: &nodes[i]})
+			all = append(all, sign{span: span{labels: g.Metric, from: n.from, to: n.from.Add(b.step)}, why: why, loss: &b.nodes[i]})
 		}
 	}
 	return all, nil
 }
 
 // ranBeforeShutdown returns a query for the guests that ran in the minutes in which a node stops its guests, and that it starts again.
-func ranBeforeShutdown() string {
+// guests is a label matcher, or "".
+func ranBeforeShutdown(guests string) string {
 	return fmt.Sprintf("max_over_time(%s[5m]) == 1 and on (cluster, id) (last_over_time(%s[5m]) == 1 or %s == 1)",
-		withAnyPrefix(metricname.PVEUp, ""), withAnyPrefix("pve_onboot_status", ""), withAnyPrefix("pve_ha_requested_state", `state="started"`))
+		withAnyPrefix(metricname.PVEUp, guests), withAnyPrefix("pve_onboot_status", guests),
+		withAnyPrefix("pve_ha_requested_state", `state="started", `+guests))
 }

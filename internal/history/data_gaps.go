@@ -21,16 +21,21 @@ func (b *builder) addDataGaps() error {
 // addGapsBetween fills b.dataGaps with the times before and between some spans, and adds events for the long gaps.
 func (b *builder) addGapsBetween(withData []span) {
 	for _, gap := range b.gapsBetween(withData) {
+		shown := gap
+		if gap.from.Equal(b.from) && !b.since.IsZero() {
+			shown.from = earlier(b.from, b.since)
+		}
+
 		if gap.lasts {
-			if b.to.Sub(gap.from) > detectionDelay {
-				b.add("data", gap, "no data: Prometheus does not run, or has no targets")
+			if b.to.Sub(shown.from) > detectionDelay {
+				b.add("data", shown, "no data: Prometheus does not run, or has no targets")
 			}
 			continue
 		}
 
 		b.dataGaps = append(b.dataGaps, gap)
-		if gap.length() > detectionDelay {
-			b.add("data", gap, "%s", b.gapText(gap))
+		if shown.length() > detectionDelay {
+			b.add("data", shown, "%s", b.gapText(gap))
 		}
 	}
 }

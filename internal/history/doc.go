@@ -4,7 +4,10 @@
 //
 // The input is a period, and one or more pagers. A pager is the Prometheus, Alertmanager and relay that Quorate installs on a node; the
 // user's own Prometheus can take its place. The output is a sorted list of [Event]. [Read] and [ReadAll] serve `quorate history`.
-// [Recent] serves the status page: it caches the last 24 hours, and adds charts, current values and the alerts of the core.
+// [ReadAvailability] turns the outages of a period into the share of it in which each node and guest ran when it should. With both sets
+// of rules, it reads the outages that the exporters have judged.
+// [Recent] serves the status page: it caches the last 24 hours, charts and availabilities, and adds current values, forecasts and the
+// alerts of the core.
 //
 // A pager has no data while its node is off, and only a part while it is cut off. So the period is divided into segments, each of
 // which is read from the pager that saw most of the cluster. The events are made from the joined series.
@@ -13,13 +16,13 @@
 // it runs. These goroutines end with the query.
 //
 // The package uses these words:
-//   - step: the resolution of the range queries. It is 15 s, or more for a period of over eight days.
+//   - step: the resolution of the range queries. It is 15 s, or except for outages more for a period of over eight days.
 //   - span: an uninterrupted time in which one series had a value.
 //   - run: a span in which that value was constant.
 //   - segment: a part of the period that is read from one pager.
 //   - view: how much of the cluster a pager sees. Quorum counts most, then the number of exporters that answer.
 //   - block: 120 steps. Guests are first read by block, and by step only where something has changed.
-//   - steady period: a time in which a recording rule saw no change, so that only its first step is read.
+//   - steady period: a time in which a recording rule or a first pass saw no change, so that only its first step is read.
 //   - gap: a time without data.
 //   - outage: a time in which a node was not in the cluster. The node need not have been off.
 //   - loss: an outage or a time without quorum, with the start that the exporters have recorded.

@@ -355,6 +355,7 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		NoBackupJob:  map[string]float64{"lxc/103": 1},
 		WithTrend:    map[string]float64{},
 		GrowingPools: map[string]float64{"vms": 1},
+		GuestFull:    map[string]float64{},
 		PoolUsed:     map[string]float64{"vms": 0.7, "iso": 0.1},
 		PoolFull:     map[string]float64{},
 		RootUse:      map[string]float64{"pve2": 0.93},

@@ -38,6 +38,10 @@ type Latest struct {
 	PoolFull     map[string]float64 // seconds until the pool is full
 	GrowingPools map[string]float64 // 1 if the alert CephPoolGrowth is pending or firing
 
+	// IsTrendOfWeeks is true if Full and PoolFull are not those of the full set, which reads only two days.
+	IsTrendOfWeeks bool
+
+	GuestFull   map[string]float64     // seconds until a file system of a guest is full, by FileSystemKey
 	Replication map[string]Replication // by the ID of the job
 }
 

@@ -41,12 +41,12 @@ var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 // ErrLoading means that a read is still running, and that there is no recent result.
 var ErrLoading = errors.New("the pager has not answered yet")
 
-// A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
+// A Recent reads the past for the status page, and keeps it for a short time. It is safe for concurrent use.
 type Recent struct {
 	Pager prom.Client
 	// ExporterID is set if Pager is the user's own Prometheus, which can have other clusters, and the core. See prom.Client.WithClusterOf.
 	ExporterID uint32
-	// HasOnlyToken is true if the exporter is not on a node. It then has no use for the full set, and needs no Latest.
+	// HasOnlyToken is true if the exporter is not on a node. It then has no use for the full set.
 	HasOnlyToken bool
 	// Cluster returns the pagers of all nodes, from which the events are read. If it is nil or returns none, only Pager is read.
 	Cluster func(context.Context) ([]Source, error)
@@ -58,9 +58,14 @@ type Recent struct {
 	day    Refresher[Day]
 	alerts Refresher[[]cluster.Alert]
 	early  atomic.Pointer[earlyLatest]
+	growth Refresher[Latest]
+
+	charts refreshers[Charts]
+	pasts  refreshers[Past]
+	months refreshers[Availability]
 }
 
-// An earlyLatest is what a refresh has read before the charts and events, which take much longer.
+// An earlyLatest is what a refresh has read before the events, which take much longer.
 type earlyLatest struct {
 	Latest
 	at time.Time
@@ -70,8 +75,7 @@ type earlyLatest struct {
 type Day struct {
 	Events   []Event
 	Note     string // says why events or values can be missing
-	OnlyCore bool   // Prometheus has the core, so CoreNote applies, and Latest is empty
-	Charts   []Chart
+	OnlyCore bool   // Prometheus has the core, so CoreNote applies, and Latest has only forecasts
 	Latest   Latest
 
 	CoreAlerts *CoreAlerts // nil unless Prometheus is the user's own
@@ -164,13 +168,13 @@ func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
 	d, valuesErr := r.readValues(ctx, own, onlyCore, now)
 	d.Events, d.Note, err = r.readEvents(ctx, own, onlyCore, now)
 
-	// A node without a pager has no values or charts, which needs no note. It can still get the events from the other nodes.
+	// A node without a pager has no values, which needs no note. It can still get the events from the other nodes.
 	noPager := errors.Is(valuesErr, syscall.ECONNREFUSED)
 	if r.ExporterID == 0 && err != nil && (noPager || errors.Is(err, syscall.ECONNREFUSED)) {
 		return d, ErrNoPrometheus
 	}
 	if valuesErr != nil && !noPager {
-		d.Note = strings.TrimSpace(d.Note + " Some values or charts of this page are missing: " + valuesErr.Error() + ".")
+		d.Note = strings.TrimSpace(d.Note + " Some values of this page are missing: " + valuesErr.Error() + ".")
 	}
 	return d, err
 }
@@ -217,7 +221,7 @@ func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, 
 	return &report, nil
 }
 
-// readValues reads the charts and the latest values from the local pager. If a query fails, it still returns the results of the others,
+// readValues reads the latest values from the local pager. If a query fails, it still returns the results of the others,
 // together with the first error.
 func (r *Recent) readValues(ctx context.Context, own prom.Client, onlyCore bool, now time.Time) (Day, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout())
@@ -228,13 +232,10 @@ func (r *Recent) readValues(ctx context.Context, own prom.Client, onlyCore bool,
 	if !onlyCore { // the queries would have empty results, which mean that there is no fault
 		d.Latest, latestErr = r.readLatest(ctx, now)
 	}
-	r.early.Store(&earlyLatest{d.Latest, now})
 
-	api, err := own.Unlimited()
-	if err != nil {
-		return d, err
-	}
-	d.Charts, err = newReader(api, now.Add(-recentPeriod), now).charts(ctx)
+	var err error
+	d.Latest, err = r.readGrowth(ctx, own, onlyCore, d.Latest)
+	r.early.Store(&earlyLatest{d.Latest, now})
 	return d, cmp.Or(latestErr, err)
 }
 

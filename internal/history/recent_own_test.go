@@ -20,6 +20,8 @@ func prometheusWithCore(t *testing.T, rules string) prom.Client {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/rules"):
 			data = `{"groups":[{"rules":[` + rules + `]}]}`
+		case strings.HasSuffix(r.URL.Path, "/values"):
+			data = `[]`
 		case strings.HasSuffix(r.URL.Path, "/query_range"):
 			data = `{"resultType":"matrix","result":[]}`
 		case strings.Contains(r.FormValue("query"), "quorate_exporter_id == 7 "):

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-// prometheusFailingAt has a value for each instant query, and for one chart. It refuses the queries with a word.
+// prometheusFailingAt has a value for each instant query. It refuses the queries with a word.
 func prometheusFailingAt(word string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		const success = `{"status":"success","data":{"resultType":%q,"result":[%s]}}`
@@ -24,7 +24,7 @@ func prometheusFailingAt(word string) http.HandlerFunc {
 			http.Error(w, `{"status":"error","errorType":"execution","error":"duplicate series"}`, http.StatusUnprocessableEntity)
 		case !strings.HasSuffix(r.URL.Path, "query_range"):
 			fmt.Fprintf(w, success, "vector", `{"metric":{"id":"qemu/100"},"value":[1,"7"]}`)
-		case strings.Contains(query, "ceph_osd_stat_bytes_used"), strings.HasPrefix(query, "group(present_over_time(quorate:node_up"):
+		case strings.HasPrefix(query, "group(present_over_time(quorate:node_up"):
 			fmt.Fprintf(w, success, "matrix", fmt.Sprintf(`{"metric":{},"values":[[%d,"1"],[%d,"1"]]}`, now-60, now-45))
 		default:
 			fmt.Fprintf(w, success, "matrix", "")
@@ -33,19 +33,19 @@ func prometheusFailingAt(word string) http.HandlerFunc {
 }
 
 func TestAFailedQueryCostsOnlyItsOwnValues(t *testing.T) {
-	for _, word := range []string{"pve_replication", "node_hwmon_temp", "pve_cpu_usage"} {
+	for _, word := range []string{"pve_replication", "node_hwmon_temp", "quorate_guest_filesystem"} {
 		t.Run(word, func(t *testing.T) {
 			server := httptest.NewServer(prometheusFailingAt(word))
 			defer server.Close()
 			r := Recent{Pager: prom.Direct(server.URL, "")}
 			day, err := r.read(t.Context(), time.Now())
-			if err != nil || len(day.Events) == 0 || len(day.Charts) != 1 || day.Latest.Backup["qemu/100"] != 7 {
+			if err != nil || len(day.Events) == 0 || day.Latest.Backup["qemu/100"] != 7 {
 				t.Fatalf("%v: %+v", err, day)
 			}
 			if unread := day.Latest.Replication == nil; unread != (word == "pve_replication") {
 				t.Errorf("replication: %v", day.Latest.Replication)
 			}
-			const want = "Some values or charts of this page are missing: query Prometheus: execution: duplicate series."
+			const want = "Some values of this page are missing: query Prometheus: execution: duplicate series."
 			if day.Note != want {
 				t.Errorf("the note is %q, want %q", day.Note, want)
 			}

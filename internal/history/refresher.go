@@ -64,3 +64,9 @@ func (r *Refresher[T]) Result(maxAge time.Duration) (value T, err error) {
 	}
 	return r.value, r.err
 }
+
+func (r *Refresher[T]) isRunning() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ready != nil
+}

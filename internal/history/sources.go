@@ -107,7 +107,7 @@ func newBuilder(ctx context.Context, apis []*pagerAPI, from, to time.Time) (*bui
 		return nil, prom.OneLine(err)
 	}
 
-	b := &builder{reader: newReader(apis[0], oldest, to), ctx: ctx, pagers: pagers, steadyNodes: pagers[0].steady}
+	b := &builder{reader: newReader(apis[0], oldest, to), ctx: ctx, since: from, pagers: pagers, steadyNodes: pagers[0].steady}
 	if len(pagers) == 1 {
 		return b, nil
 	}

@@ -56,7 +56,7 @@ func AnswerOf(s cluster.State, failure Failure, l Loss) Answer {
 func (a Answer) Verdict() (string, cluster.Severity) {
 	switch {
 	case a.Unknown != "" && len(a.Reasons) > 0:
-		return "the cluster does NOT survive, and this is unknown: " + a.Unknown, cluster.Warning
+		return "the cluster does NOT survive; also not known: " + a.Unknown, cluster.Warning
 	case a.Unknown != "":
 		return "unknown: " + a.Unknown, cluster.Unknown
 	case !a.Tolerated:

@@ -69,6 +69,7 @@ func quorumProblems(s cluster.State) []cluster.Problem {
 	default:
 		p.Text = withoutQuorum(s) + ", and nothing can be changed"
 		p.Next = nextWithoutQuorum(s)
+		p.Since = s.QuorumAt
 		if services := serviceProblems(s); services != nil {
 			p.Cause = services[0].AsCause()
 		}

@@ -14,5 +14,5 @@ func TestAnAcceptedReasonHidesNothingUnknown(t *testing.T) {
 	if r.OK() {
 		t.Error("the report is OK")
 	}
-	wantText(t, r, "If pve1 fails: the cluster does NOT survive, and this is unknown: EAGAIN\n  ! HA is disarmed (accepted)\n")
+	wantText(t, r, "If pve1 fails: the cluster does NOT survive; also not known: EAGAIN\n  ! HA is disarmed (accepted)\n")
 }

@@ -149,15 +149,21 @@ func (b *browser) setScheme(scheme string) {
 	b.call("Emulation.setEmulatedMedia", `{"features":[{"name":"prefers-color-scheme","value":`+quoted(scheme)+`}]}`)
 }
 
-// click clicks with the mouse on the first visible element of a selector whose text begins with a prefix.
-func (b *browser) click(selector, prefix string) {
+// middleOf scrolls to the first visible element of a selector whose text begins with a prefix, and returns its position as fields of JSON.
+func (b *browser) middleOf(selector, prefix string) string {
 	b.t.Helper()
-	position := b.eval(`(() => {
+	return b.eval(`(() => {
 		const element = [...document.querySelectorAll(` + quoted(selector) + `)].find(e => e.checkVisibility() && e.textContent.startsWith(` + quoted(prefix) + `));
 		element.scrollIntoView({block: "center", inline: "center"});
 		const box = element.getBoundingClientRect();
 		return '"x":' + (box.x + box.width / 2) + ',"y":' + (box.y + box.height / 2);
 	})()`)
+}
+
+// click clicks with the mouse on the element that middleOf finds.
+func (b *browser) click(selector, prefix string) {
+	b.t.Helper()
+	position := b.middleOf(selector, prefix)
 	for _, event := range []string{"mousePressed", "mouseReleased"} {
 		b.call("Input.dispatchMouseEvent", `{"type":"`+event+`","button":"left","clickCount":1,`+position+`}`)
 	}

@@ -45,8 +45,12 @@ type box struct {
 	Guests      marks
 	Ceph        marks
 	Lost        []lostGuest // of a lost node; shown in place of Guests
-	MoreLost    int         // guests that do not fit into Lost
+	MoreLost    int         // guests that do not fit into Lost, without those of Restarted
+	Restarted   int         // guests that do not fit into Lost, and run again
 }
+
+// Link returns the address of the page of the node.
+func (b *box) Link() string { return nodeLink(b.Name) }
 
 // Urgency returns the sort rank of the worst fault of the node, its guests and its daemons. The worst fault has the lowest rank.
 func (b *box) Urgency() int {
@@ -61,11 +65,12 @@ func (b *box) Urgency() int {
 type mark struct {
 	Name string
 	verdict.Condition
-	table, column string // the link's target: the table and the column that list Name; "" for no link
+	link   string // "" for none
+	column string // if the link is to a table: the column that the script filters by Name
 }
 
 func guestMark(g verdict.GuestCondition) mark {
-	return mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"}
+	return mark{Name: g.Guest.String(), Condition: g.Condition, link: guestLink(g.ID())}
 }
 
 // HTML returns the mark as HTML.
@@ -80,7 +85,7 @@ func (all marks) HTML() template.HTML {
 		b.WriteString("<a")
 		writeAttribute(&b, "class", string(m.Severity))
 		writeAttribute(&b, "title", m.Name+": "+m.Text)
-		writeAttribute(&b, "href", m.table)
+		writeAttribute(&b, "href", m.link)
 		writeAttribute(&b, "data-column", m.column)
 		b.WriteString(">" + template.HTMLEscapeString(m.Name) + "</a>")
 	}
@@ -115,7 +120,7 @@ func newDiagram(
 	}
 	for _, o := range osdsByID(s) {
 		b := boxOf(o.Node)
-		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: verdict.OSDCondition(s, o), table: "#osds", column: "OSD"})
+		b.Ceph = append(b.Ceph, mark{Name: osdName(o), Condition: verdict.OSDCondition(s, o), link: "#osds", column: "OSD"})
 	}
 
 	d := diagram{
@@ -136,9 +141,13 @@ func newDiagram(
 	return d
 }
 
+func isMaster(s cluster.State, n cluster.Node) bool {
+	return n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
+}
+
 func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load loads, faulty faultIndex) *box {
 	b := &box{Name: n.Name, State: verdict.NodeCondition(s, n), IsNode: true, IsReader: n.Name == s.SourceNode}
-	b.IsMaster = n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
+	b.IsMaster = isMaster(s, n)
 	b.CPU, b.Memory = load.ofNode(n.Name, b.State, faulty)
 	b.Faults = faulty.cell(n.Name, b.State)
 	b.Place = placeOfNode(s, n.Name, anyTab)

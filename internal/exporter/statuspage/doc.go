@@ -5,7 +5,8 @@
 //
 // readState scrapes the collectors and adds what the pager reports. The status page takes the last scrape instead, if that is recent.
 // newView turns the state and the pager's history into a view, and the template writes the view as HTML. Style and script are inside the
-// page.
+// page. An address in the query selects the page of one guest, node, storage or pool, or that of the availability. These have the same
+// header, and show the judgements of the same view. Charts are drawn here, as SVG; the script only shows the values under the pointer.
 //
 // The package has no background work. A request waits for the goroutines that it starts.
 //

@@ -32,6 +32,30 @@ func (b Browser) Expect(expr, want string) {
 	b.b.expect(expr, want)
 }
 
+// Tap clicks on a link to another page, and waits for that.
+func (b Browser) Tap(selector, prefix string) {
+	b.b.t.Helper()
+	b.b.eval(`window.left = true`)
+	b.b.click(selector, prefix)
+	b.b.expect(`!window.left && document.readyState`, "complete")
+}
+
+// Touch puts a finger on the middle of an element, and lifts it.
+func (b Browser) Touch(selector string) {
+	b.b.t.Helper()
+	point := b.b.middleOf(selector, "")
+	b.b.call("Input.dispatchTouchEvent", `{"type":"touchStart","touchPoints":[{`+point+`}]}`)
+	b.b.call("Input.dispatchTouchEvent", `{"type":"touchEnd","touchPoints":[]}`)
+}
+
+// CheckFits checks that nothing leaves the screen, or is cut off.
+func (b Browser) CheckFits(name string) {
+	b.b.t.Helper()
+	if elements := b.b.eval(overflowing); elements != "" {
+		b.b.t.Errorf("%s: these overflow: %.300q", name, elements)
+	}
+}
+
 // FirstScreen returns the text that can be read without scrolling.
 func (b Browser) FirstScreen() string { return b.b.eval(readableText("innerHeight")) }
 

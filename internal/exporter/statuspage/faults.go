@@ -29,8 +29,15 @@ func newFaultIndex(found verdict.Health) faultIndex {
 		add(p)
 	}
 	for _, p := range found.Risks {
-		if isWarning(p) {
-			add(p)
+		if !isWarning(p) {
+			continue
+		}
+		add(p)
+		if p.Code == cluster.GuestNotBackedUp { // it is one risk for all guests
+			for _, g := range p.Guests {
+				p.Subject = g.ID
+				add(p)
+			}
 		}
 	}
 	return all

@@ -40,7 +40,23 @@ func (v view) DiskNote(l headerLine) string {
 }
 
 // ProblemLines returns the lines of the problems.
-func (v view) ProblemLines() []headerLine { return foldAlike("problem", v.Problems) }
+func (v view) ProblemLines() []headerLine {
+	return foldAlike("problem", slices.DeleteFunc(slices.Clone(v.Problems), v.isBelowLastAnswer))
+}
+
+// ErrorLines returns the lines that follow the last known state: the errors of the requests, which are long and say least.
+func (v view) ErrorLines() (lines []headerLine) {
+	for _, p := range v.Problems {
+		if v.isBelowLastAnswer(p) {
+			lines = append(lines, headerLine{Problem: p})
+		}
+	}
+	return lines
+}
+
+func (v view) isBelowLastAnswer(p cluster.Problem) bool {
+	return v.LastAnswer != nil && !v.lacksAccess && p.Severity == cluster.Unknown && p.Guests == nil
+}
 
 // RiskLines returns the lines of the risks.
 func (v view) RiskLines() []headerLine { return foldAlike("risk", v.Risks) }

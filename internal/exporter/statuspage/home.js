@@ -3,14 +3,16 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
-const quickRefreshEvery = 3000; // while a migration runs, or a part is loading
+const quickRefreshEvery = 3000; // while a migration runs, or the alerts or a card are loading
+const loadingRefreshEvery = 700; // at first, while the past is loading
+let quickTries = 10; // that are left of these
 const exporterPort = "9921";
 const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
 const collator = new Intl.Collator("en", {numeric: true});
 const choices = new Map(); // by the ID of a table
 const folds = new Map(); // whether a fold is open, by its ID
-const savedView = "quorate " + location.pathname; // the key in sessionStorage
+const savedView = "quorate " + location.pathname + location.search; // the key in sessionStorage
 // The page can be behind a proxy with a path. This URL also lacks the user and password of the address bar, which fetch() refuses.
 const pageURL = location.origin + location.pathname.replace(/\/?$/, "/");
 let refusesLogin = false; // the last refresh got the status 401
@@ -151,9 +153,8 @@ function patternOf(word) {
   return isWhole ? whole : new RegExp(escaped);
 }
 
-// arrange shows one tab. A search on the overview shows each table with a match, but not the forecast, which names each guest.
-function arrange(page) {
-  const words = searchWords();
+// arrangeTabs shows one tab. A search on the overview shows each table with a match, but not the forecast, which names each guest.
+function arrangeTabs(page, words) {
   const tabs = [...page.querySelectorAll(".tab")];
   const current = tabs.find(tab => "#" + tab.id === location.hash) ?? tabs[0];
   const searchesAll = current === tabs[0] && words.length > 0;
@@ -169,8 +170,50 @@ function arrange(page) {
   }
   page.querySelector("#nothing").hidden = tabs.some(tab => !tab.hidden);
   page.querySelector("header").classList.toggle("short", tabs[0].hidden);
+}
+
+// arrange prepares the status page, or the page of one subject, which has no tabs of its own.
+function arrange(page) {
+  const words = searchWords();
+  if (page.querySelector(".subject")) {
+    for (const list of page.querySelectorAll(".list")) arrangeTable(list, words, true);
+    page.querySelector("header").classList.add("short");
+  } else {
+    arrangeTabs(page, words);
+  }
+  for (const fold of page.querySelectorAll("details:not(td *)")) fold.open = folds.get(fold.id) ?? fold.open;
   arrangeHeader(page);
+  linkNames(page.querySelector("main"));
   addLinks(page);
+}
+
+// linkNames links each guest and node that a text names to its page. It also lets the name of an alert break between its words.
+function linkNames(main) {
+  const nodes = main.dataset.nodes.split(" ").filter(Boolean).map(name => name.replace(/\W/g, "\\$&"));
+  const guest = /(?<guest>(?:vm|ct):\d+)(?: \([^()]*\))?/.source, alert = /(?<alert>(?:[A-Z]+[a-z]+){3,})/.source;
+  const names = new RegExp(`(?<![\\w./-])(?:${guest}|(?<node>${nodes.join("|") || "(?!)"})(?![\\w-]|\\.\\w)|${alert})`, "g");
+  const walker = document.createTreeWalker(main, NodeFilter.SHOW_TEXT), texts = [];
+  while (walker.nextNode()) texts.push(walker.currentNode);
+
+  for (const text of texts) {
+    if (text.parentNode.closest("code, pre, style, option, button, svg, .hint")) continue;
+    const mayLink = !text.parentNode.closest("a, h1, h2, h3");
+    const parts = [];
+    let end = 0;
+    for (const {0: name, index, groups} of text.data.matchAll(names)) {
+      if (!groups.alert && !mayLink) continue;
+      parts.push(text.data.slice(end, index));
+      end = index + name.length;
+      if (groups.alert) {
+        parts.push(...name.split(/(?<=[a-z])(?=[A-Z])/).flatMap(word => [document.createElement("wbr"), word]).slice(1));
+      } else {
+        const link = Object.assign(document.createElement("a"), {className: "name", textContent: name});
+        link.setAttribute("href", groups.guest ? "?guest=" + groups.guest : "?node=" + encodeURIComponent(name));
+        parts.push(link);
+      }
+    }
+    if (parts.length) text.replaceWith(...parts, text.data.slice(end));
+  }
 }
 
 // arrangeHeader folds similar problems. It also replaces the verdict if the exporter does not answer: its node may be the one that failed.
@@ -185,7 +228,6 @@ function arrangeHeader(page) {
     }
     line.hidden = !isOpen;
   }
-  for (const fold of page.querySelectorAll("header details")) fold.open = folds.get(fold.id) ?? fold.open;
   if (document.body.classList.contains("stale")) page.querySelector("h1").textContent = page.querySelector("#old").dataset.headline;
   if (refusesLogin) page.querySelector("#old").textContent = "The exporter refuses the login. The values below are outdated. Reload the page to log in again.";
 }
@@ -198,8 +240,9 @@ function withHost(base, name) {
 }
 
 // interfaceURL returns the address of Proxmox VE on the node of this page. The browser may not be able to resolve the node's name, so
-// that is used only if the page comes through a proxy or a tunnel.
-function interfaceURL(node) {
+// that is used only if the page comes through a proxy or a tunnel. An exporter that is not on a node has the address that it reads.
+function interfaceURL({interface: node, address}) {
+  if (address) return new URL("https://" + address);
   const isDirect = location.port === exporterPort && !["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
   return node ? withHost("https://node:8006", isDirect ? location.hostname : node) : null;
 }
@@ -211,7 +254,7 @@ function addLinks(page) {
     const url = withHost(location.href, link.dataset.page);
     if (url) link.href = url;
   }
-  const pve = interfaceURL(page.querySelector("main").dataset.interface);
+  const pve = interfaceURL(page.querySelector("main").dataset);
   if (!pve) return;
   for (const link of page.querySelectorAll("a[data-pve]")) {
     pve.hash = link.dataset.pve;
@@ -250,7 +293,8 @@ function replaceVerdict(word) {
 }
 
 function refreshDelay() {
-  return document.querySelector(".migration progress, .card.loading, header[data-loading]") ? quickRefreshEvery : refreshEvery;
+  if (document.querySelector("#overview [data-loading]") && quickTries-- > 0) return loadingRefreshEvery;
+  return document.querySelector(".migration progress, .card.loading, [data-loading]") ? quickRefreshEvery : refreshEvery;
 }
 
 // refresh reads the page again and again, until the signal ends that. A response that arrives after the signal only replaces
@@ -259,7 +303,7 @@ async function refresh(signal) {
   if (signal.aborted) return;
   let response;
   try {
-    response = await fetch(pageURL, {cache: "no-store", signal: AbortSignal.timeout(20000)});
+    response = await fetch(pageURL + location.search, {cache: "no-store", signal: AbortSignal.timeout(20000)});
     if (!response.ok) throw new Error(response.statusText);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
     if (signal.aborted && !document.body.classList.contains("paused")) return;
@@ -303,7 +347,7 @@ function restartAfterSleep() {
 document.addEventListener("visibilitychange", restart);
 document.addEventListener("click", event => {
   const target = event.target.closest("th, .more, summary, a[data-column], header button");
-  if (!target) return;
+  if (!target || event.target.closest("a.name")) return;
   if (target.matches("a")) { // of the diagram: the browser opens its tab
     Object.assign(choiceOf(target.hash.slice(1)), {filters: new Map([[target.dataset.column, target.textContent]]), isOfLink: true});
     return;
@@ -347,7 +391,7 @@ addEventListener("hashchange", () => {
   scrollTo(0, 0);
 });
 
-search.hidden = false;
+search.hidden = document.querySelector(".subject") && !document.querySelector(".list");
 document.body.classList.add("scripted");
 restoreView();
 draw();

@@ -80,18 +80,17 @@ func TestBrowserSearchesAndFilters(t *testing.T) {
 	b.expect(texts(".tab, #nothing"), "No row matches the search.")
 	b.search("")
 
-	b.click("h3 a", "pve1") // and not pve10
+	b.click("nav a", "Guests")
+	b.choose("#guests select[name=Node]", "pve1") // and not pve10
 	b.expect(texts(guestNames), "vm:100 (gateway1),vm:112 (wiki2)")
 	b.choose("#guests select[name=Node]", "")
 	b.choose("#guests select[name=State]", "stopped")
 	b.expect(texts(guestNames), "vm:121 (gateway4),vm:110 (mail2)")
 	b.click("nav a", "Overview")
 	b.expect(texts(".list"), "")
-	b.click(".marks a", "vm:103 ")
-	b.expect(texts(guestNames), "vm:103 (mail1)")
-	b.expect(`document.querySelector("#guests td a").href`, "https://pve1:8006/#v1:0:=qemu%2F103")
-	b.click("nav a", "Nodes")
-	b.expect(`document.querySelector("#nodes a")?.href`, strings.Replace(page.url, "127.0.0.1", "pve1", 1)+"/")
+	b.expect(`document.querySelector("h3 a[data-page]").href`, strings.Replace(page.url, "127.0.0.1", "pve2", 1)+"/")
+	b.search("vm:103")
+	b.expect(`[...document.querySelectorAll("#guests td:first-child a")].map(a => a.href)`, page.url+"/?guest=vm:103,https://pve1:8006/#v1:0:=qemu%2F103")
 }
 
 func TestBrowserFoldsTheHistory(t *testing.T) {
@@ -106,9 +105,9 @@ func TestBrowserFoldsTheHistory(t *testing.T) {
 	b.expect(rows+`.map(text => text.slice(0, 3))`, "119,118,117,116,115,114,113,112,111,110,109,108,107,106,105,100")
 	b.click("button", "Show 5 more")
 	b.expect(rows+".length", "21")
+	b.expect(texts("details div")+".length", "2") // they name guests
+	b.click("summary small", "effects")
 	b.expect(texts("details div")+".length", "0")
-	b.click("summary", "pve2 lost contact")
-	b.expect(texts("details div")+".length", "2")
 	b.choose("#history select[name=Alert]", "critical")
 	b.expect(rows+".length", "1")
 }

@@ -228,7 +228,7 @@ func TestTablesOfThePage(t *testing.T) {
 		"vm:100 (db)|VM|pve3|node is offline|||started", "ct:101 (dns)|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB|",
 		"Storage|Node|State|Full in", "nas|all|not available|9d 0h",
 		"Guest|Node|Backup job|Last backup", "vm:100 (db)|pve3|yes|unknown", "ct:101 (dns)|pve1|yes|task OK, 5h 0m ago",
-		"If this fails|Stay off|Uncertain|Restarted by HA|Outcome", "pve1|1|0|0|the cluster does NOT survive", "pve2|0|0|0|the cluster does NOT survive",
+		"If this fails|Stay off|Uncertain|Restarted by HA|Outcome", "pve1|all guests can stop|0|0|the cluster does NOT survive", "pve2|all guests can stop|0|0|the cluster does NOT survive",
 		"", // no alerts
 		"", // no events
 	}
@@ -286,7 +286,7 @@ type remembered struct {
 	failover   *pve.Failover
 	latest     history.Latest
 	events     []history.Event
-	charts     []history.Chart
+	charts     history.Charts
 	historyErr error
 	seen       []cluster.LastSeen
 	pager      *cluster.AlertState
@@ -302,6 +302,8 @@ func viewOf(f collector.MetricSet, now time.Time, known remembered) view {
 	s.SetAlertState(known.pager)
 	s.Unread[cluster.PartPager] = known.pagerErr
 	s.LastSeen = known.seen
-	day := history.Day{Events: known.events, Charts: known.charts, Latest: known.latest}
-	return newView(s, f, day, known.historyErr)
+	day := history.Day{Events: known.events, Latest: known.latest}
+	v := newView(s, f, day, known.historyErr)
+	v.show(address{}, pastParts{hasCharts: known.charts.All != nil, charts: known.charts})
+	return v
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -46,9 +47,15 @@ func (l lastAnswer) guestTable(guests []cluster.LastSeen) table {
 	t := table{Title: "Guests", Columns: []string{"Guest", "Node", "State"}, Filters: []string{"Node", "State"}, Unknown: true}
 	t.Note = "Unknown: the exporter reads no node. These are the guests and their nodes at " + l.When + "."
 	for _, g := range guests {
-		t.Rows = append(t.Rows, []cell{number(g.Guest().String(), float64(g.VMID)), plain(g.Node), condition(l.pastCondition(g))})
+		name := number(g.Guest().String(), float64(g.VMID))
+		name.Link = lastSeenLink(g)
+		t.Rows = append(t.Rows, []cell{name, nodeCell(g.Node), condition(l.pastCondition(g))})
 	}
 	return t
+}
+
+func lastSeenLink(g cluster.LastSeen) string {
+	return guestLink(pve.GuestID{Kind: g.Kind, VMID: g.VMID})
 }
 
 // diagram has the nodes of the last answer, and their guests.
@@ -59,7 +66,7 @@ func (l lastAnswer) diagram(guests []cluster.LastSeen) diagram {
 		if !slices.Contains(names, g.Node) {
 			names = append(names, g.Node)
 		}
-		onNode[g.Node] = append(onNode[g.Node], mark{Name: g.Guest().String(), Condition: l.pastCondition(g), table: "#guests", column: "Guest"})
+		onNode[g.Node] = append(onNode[g.Node], mark{Name: g.Guest().String(), Condition: l.pastCondition(g), link: lastSeenLink(g)})
 	}
 
 	d := diagram{Dense: len(guests) > maxNamedGuests || len(names) > maxNamedNodes}

@@ -19,10 +19,11 @@ const overflowing = `[...document.querySelectorAll("html, body *")].filter(e => 
 	return box.left < 0 || box.right > innerWidth || holdsText && e.scrollWidth > e.clientWidth + 1 || clips && e.scrollHeight > e.clientHeight + 1;
 }).map(e => e.tagName + "." + e.className + " " + e.textContent.slice(0, 30))`
 
-// readableText is an expression for the text that ends above a line of the screen.
+// readableText is an expression for the text that ends above a line of the screen. A linked name stays in its sentence.
 func readableText(bottom string) string {
-	return `[...document.querySelectorAll("main *")].filter(e => e.checkVisibility() && getComputedStyle(e).fontSize !== "0px" &&
-		e.getBoundingClientRect().bottom <= ` + bottom + `).flatMap(e => [...e.childNodes].map(n => n.nodeValue)).join(" ")`
+	return `[...document.querySelectorAll("main *:not(a.name)")].filter(e => e.checkVisibility() && getComputedStyle(e).fontSize !== "0px" &&
+		e.getBoundingClientRect().bottom <= ` + bottom + `)
+		.map(e => [...e.childNodes].map(n => n.nodeValue ?? (n.matches("a.name, wbr") ? n.textContent : " ")).join("")).join(" ")`
 }
 
 // TestBrowserLayout also writes pictures, if QUORATE_PICTURES names a directory: see make page-pictures.
@@ -43,7 +44,7 @@ func TestBrowserLayout(t *testing.T) {
 				const highest = `[...document.querySelectorAll("h3 > a")].sort((a, b) => a.offsetTop - b.offsetTop)[0].textContent`
 				b.expect(highest, fmt.Sprintf("pve%d", c.nodes))
 			}
-			if c.nodes == 3 && s == desk() {
+			if c.nodes == 3 && c.faults && s == desk() {
 				b.expect(`document.querySelector(".diagram").getBoundingClientRect().bottom < innerHeight`, "true")
 			}
 			b.draw(name)
@@ -77,12 +78,15 @@ func (b *browser) checkFirstScreen(name string, c sample) {
 	}
 }
 
-const allTabs = "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware,What-if,Alerts,History"
+const allTabs = "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware,What-if,Alerts,History,Availability"
 
 // checkTabs checks that the page has these tabs, separated by commas, and that each fits the screen.
 func (b *browser) checkTabs(name, tabs string, draws bool) {
 	b.expect(texts("nav a")+`.map(text => text.split(" ")[0])`, tabs)
 	for tab := range strings.SplitSeq(tabs, ",") {
+		if tab == "Availability" { // it is a page of its own
+			continue
+		}
 		id := strings.ToLower(tab)
 		b.click("nav a", tab)
 		b.expect(`document.querySelector("[aria-current]").hash`, "#"+id)
@@ -133,7 +137,7 @@ func TestBrowserLayoutOfAMorning(t *testing.T) {
 
 	b.open(servePage(t, viewOf(told(t, sample{nodes: 3, guests: 12}.metrics()), time.Now(), remembered{historyErr: history.ErrNoPrometheus})).url, screen{1440, 900})
 	b.draw("morning/without-pager")
-	b.expect(texts(".card p"), "unknown,no forecast; the fullest is rbd,unknown,unknown")
+	b.expect(texts(".card p"), "unknown,no forecast; the fullest is rbd,unknown,unknown,all guests use 17.1 CPUs")
 }
 
 func TestBrowserLayoutOfAnOutage(t *testing.T) {

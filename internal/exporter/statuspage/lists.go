@@ -70,6 +70,17 @@ func (l loads) ofNode(name string, state verdict.Condition, faulty faultIndex) (
 	return l.cpuCell(id), memory
 }
 
+// ofGuest returns the CPU, memory and uptime of a guest. All are empty if it does not run, or if the values are not current.
+func (l loads) ofGuest(g verdict.GuestCondition, faulty faultIndex) (cpu, memory, uptime cell) {
+	id := g.ID().Label()
+	if !g.IsOn() || !l.areCurrent(id, g.Condition) {
+		return cell{}, cell{}, cell{}
+	}
+	memory = usedBytesCell(l.memory[id], l.memorySize[id])
+	memory.Severity = faulty.severity(g.SID(), cluster.ContainerMemoryLow)
+	return l.cpuCell(id), memory, durationCell(l.uptime[id])
+}
+
 func nodeTable(s cluster.State, found verdict.Health, load loads, latest history.Latest, faulty faultIndex) table {
 	t := table{
 		Title:   "Nodes",
@@ -81,10 +92,7 @@ func nodeTable(s cluster.State, found verdict.Health, load loads, latest history
 	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
 		state := verdict.NodeCondition(s, n)
 		cpu, memory := load.ofNode(n.Name, state, faulty)
-		name := plain(n.Name).at(placeOfNode(s, n.Name, anyTab))
-		if mayHavePage(s, n) {
-			name.Node = n.Name
-		}
+		name := nodeCell(n.Name).at(placeOfNode(s, n.Name, anyTab))
 
 		var root, running, uptime cell
 		if n.Online {
@@ -143,31 +151,25 @@ func mayHavePage(s cluster.State, n cluster.Node) bool {
 }
 
 // guestTable lists the guests, grouped by node. ha has the HA state of each guest, by guest ID.
-func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]string, load loads, faulty faultIndex) table {
+func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]string, load loads, faulty faultIndex, latest history.Latest) table {
 	t := table{
 		Title:   "Guests",
-		Columns: []string{"Guest", "Type", "Node", "State", "Faults", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
+		Columns: []string{"Guest", "Type", "Node", "State", "Faults", "CPU", "Memory", "Disk", "File system", "Up for", "HA", "Tags"},
 		Filters: []string{"Type", "Node", "State", "HA"},
 	}
 
 	byNode := func(a, b verdict.GuestCondition) int { return human.CompareNames(a.Node, b.Node) }
 	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
 		id := g.ID().Label()
-		kind := "VM"
-		if g.Kind == pve.KindContainer {
-			kind = "CT"
-		}
+		cpu, memory, uptime := load.ofGuest(g, faulty)
 
-		var cpu, memory, uptime cell
+		var fileSystem cell
+		if g.Kind == pve.KindVM {
+			fileSystem = fullestFileSystem(s, g, load, latest)
+		}
 		disk := sizeCell(load.diskSize[id])
-		if g.IsOn() && load.areCurrent(id, g.Condition) {
-			cpu = load.cpuCell(id)
-			memory = usedBytesCell(load.memory[id], load.memorySize[id])
-			memory.Severity = faulty.severity(g.SID(), cluster.ContainerMemoryLow)
-			uptime = durationCell(load.uptime[id])
-			if used := load.disk[id]; used > 0 { // always 0 for a VM, because Proxmox VE does not read its file systems
-				disk.Note = human.Size(used) + " used"
-			}
+		if used := load.disk[id]; used > 0 && cpu.Text != "" { // always 0 for a VM, because Proxmox VE does not read its file systems
+			disk.Note = human.Size(used) + " used"
 		}
 		root := load.containerRoot(g)
 		if disk.Severity = verdict.ContainerDiskSeverity(s, g.Guest, root); disk.Severity != "" {
@@ -176,13 +178,14 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 
 		t.Rows = append(t.Rows, []cell{
 			guestCell(s, g, anyTab),
-			plain(kind),
-			plain(g.Node),
+			plain(kindText(g.Kind)),
+			nodeCell(g.Node),
 			condition(g.Condition),
 			faulty.cell(g.SID(), g.Condition),
 			cpu,
 			memory,
 			disk,
+			fileSystem,
 			uptime,
 			haCell(s, ha[id]),
 			plain(strings.ReplaceAll(g.Tags, ";", " ")),
@@ -191,9 +194,32 @@ func guestTable(s cluster.State, guests []verdict.GuestCondition, ha map[string]
 	return t
 }
 
-// guestCell names a guest, and links to one of its tabs in Proxmox VE.
+func kindText(kind string) string {
+	if kind == pve.KindContainer {
+		return "CT"
+	}
+	return "VM"
+}
+
+// unseenVMs returns a note for each reason why the file systems of VMs are unknown, with these VMs.
+func unseenVMs(s cluster.State) (notes []cell) {
+	for _, group := range s.VMsNotSeen() {
+		var names []string
+		for _, g := range group.Guests {
+			names = append(names, g.String())
+		}
+		note := plain("The file systems of " + human.Count(len(names), "VM") + " are not seen: " + group.Why.Sentence())
+		note.Folded = &folded{ID: "unseen-" + string(group.Why), Lines: []string{strings.Join(names, ", ")}}
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// guestCell names a guest. It links to its page, and to one of its tabs in Proxmox VE.
 func guestCell(s cluster.State, g verdict.GuestCondition, tab string) cell {
-	return number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
+	c := number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
+	c.Link = guestLink(g.ID())
+	return c
 }
 
 // storageTable lists the storages. It has no column for free space: /cluster/resources has only the size and the used bytes, and their
@@ -206,22 +232,34 @@ func storageTable(s cluster.State, latest history.Latest) table {
 	}
 
 	for _, v := range verdict.StorageConditions(s) {
-		used := fullnessCell(float64(v.Used), float64(v.Size))
-		if isFault(v.Severity) {
-			used.Severity = v.Severity
-		}
-
-		node := cmp.Or(v.Node, s.SourceNode)
 		t.Rows = append(t.Rows, []cell{
-			plain(v.Name).at(placeOf(s, node, "storage/"+node+"/"+v.Name, anyTab)),
+			storageCell(v).at(placeOfStorage(s, v)),
 			plain(v.Type),
 			plain(cmp.Or(v.Node, "all")),
 			condition(v.Condition),
-			used,
-			durationCell(cmp.Or(latest.Full[v.Node+"/"+v.Name], max(latest.PoolFull[poolOf(s, v.Name)], 0))),
+			storageUsedCell(v),
+			durationCell(storageFullIn(s, v, latest)),
 		})
 	}
 	return t
+}
+
+// storageCell names a storage, and links to its page.
+func storageCell(v verdict.StorageCondition) cell {
+	return cell{Text: v.Name, Link: address{storage: v.Name, node: v.Node}.String()}
+}
+
+func storageUsedCell(v verdict.StorageCondition) cell {
+	used := fullnessCell(float64(v.Used), float64(v.Size))
+	if isFault(v.Severity) {
+		used.Severity = v.Severity
+	}
+	return used
+}
+
+// storageFullIn returns the seconds until a storage is full, or 0.
+func storageFullIn(s cluster.State, v verdict.StorageCondition, latest history.Latest) float64 {
+	return cmp.Or(latest.Full[v.Node+"/"+v.Name], max(latest.PoolFull[poolOf(s, v.Name)], 0))
 }
 
 // osdsByID returns the OSDs sorted by ID, or nil if Ceph does not answer.
@@ -260,7 +298,7 @@ func osdTable(f collector.MetricSet, s cluster.State) table {
 		t.Rows = append(t.Rows, []cell{
 			plain(name).at(placeOfNode(s, o.Node, osdsTab)),
 			plain(classes[name]),
-			plain(o.Node),
+			nodeCell(o.Node),
 			condition(verdict.OSDCondition(s, o)),
 			fill,
 		})

@@ -3,6 +3,7 @@ package statuspage
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
-// hardwareTable has the disks and temperature sensors of this node, or with a token the disks of all nodes.
-func hardwareTable(f collector.MetricSet, s cluster.State) table {
+// hardwareTable has the disks, ZFS pools and temperature sensors of this node, or with a token the disks and pools of all nodes.
+func hardwareTable(f collector.MetricSet, s cluster.State, found verdict.Health) table {
 	t := table{Title: "Hardware", Columns: []string{"Device", "Kind", "State", "Used for", "Temperature", "Wear", "Model"}, Filters: []string{"Kind"}}
 	for _, d := range s.Disks {
 		var temperature, wear cell
@@ -49,6 +50,17 @@ func hardwareTable(f collector.MetricSet, s cluster.State) table {
 		})
 	}
 
+	for _, p := range s.LocalPools {
+		if p.ZFSState == "" {
+			continue
+		}
+		name := p.Name
+		if s.Remote || p.Node != s.SourceNode {
+			name = p.Node + " " + p.Name
+		}
+		t.Rows = append(t.Rows, []cell{plain(name), plain("ZFS pool"), zfsCell(s, p, found), {}, {}, {}, {}})
+	}
+
 	names := map[string]string{}
 	for m := range f.Each(metricname.NodeHwmonSensorLabel) {
 		names[m.Label("chip")+" "+m.Label("sensor")] = m.Label("label")
@@ -66,6 +78,33 @@ func hardwareTable(f collector.MetricSet, s cluster.State) table {
 		t.Note = "The disks and sensors of " + cmp.Or(s.SourceNode, "this node") + ". Each node shows its own."
 	}
 	return t
+}
+
+// zfsCell shows the state of a ZFS pool, also if the alerts file excuses it.
+func zfsCell(s cluster.State, p cluster.LocalPool, found verdict.Health) cell {
+	state := verdict.Condition{Severity: cluster.OK, Text: p.ZFSState}
+	switch {
+	case s.LastAnswer != nil:
+		return condition(verdict.Condition{Severity: cluster.Unknown, Text: "was " + p.ZFSState})
+	case p.ZFSState != "online":
+		state.Severity = cluster.Info
+	case p.DataErrors || p.DeviceErrors:
+		state = verdict.Condition{Severity: cluster.Info, Text: "online, with errors"}
+	}
+
+	worst := cluster.Info
+	for _, problem := range slices.Concat(found.Problems, found.Risks) {
+		if problem.Subject == p.Node && problem.Object == p.Name {
+			worst = cluster.Worst(worst, problem.Severity)
+		}
+	}
+	switch {
+	case isFault(worst):
+		state.Severity = worst
+	case state.Severity == cluster.Info:
+		state.Text += " (excused)"
+	}
+	return condition(state)
 }
 
 // diskNote has the serial number of a disk and the age of its values, by which a reader recognizes a disk that was replaced.

@@ -16,13 +16,13 @@ import (
 // shownEvents is the number of history rows that are visible until the user asks for more.
 const shownEvents = 15
 
-// addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
+// addHistory adds the events of the last 24 hours, or the reason why they are missing.
 func (v *view) addHistory(day history.Day, err error) {
 	if v.Remote && errors.Is(err, history.ErrNoPrometheus) { // the user has named none
 		return
 	}
 
-	v.Charts = day.Charts
+	v.HasPast = true
 	events := historyTable(day.Events, err, v.At)
 	if err == nil && day.OnlyCore {
 		events.Note += " " + history.CoreNote
@@ -50,7 +50,7 @@ func historyTable(events []history.Event, err error, now time.Time) table {
 	t := table{
 		Title:   "History",
 		Note:    "The last 24 hours, newest first.",
-		Columns: []string{"Time", "Duration", "Kind", "Alert", "Event"},
+		Columns: []string{"Time", "End", "Duration", "Kind", "Alert", "Event"},
 		Filters: []string{"Kind", "Alert"},
 		Shown:   shownEvents,
 	}
@@ -86,7 +86,8 @@ func worstAlertOf(events []history.Event) cluster.Severity {
 	return worst
 }
 
-// eventRow returns the row for events[0]. The other events are its effects, which the row shows as collapsed lines.
+// eventRow returns the row for events[0]. The other events are its effects, which the row shows as further lines. They are
+// collapsed unless they name guests.
 func eventRow(events []history.Event, now time.Time) []cell {
 	cause, effects := events[0], events[1:]
 	text := plain(cause.Text)
@@ -101,6 +102,7 @@ func eventRow(events []history.Event, now time.Time) []cell {
 		text.Note = fmt.Sprintf("effects: %d", len(effects))
 		text.Folded = &folded{ID: fmt.Sprintf("%d-%s", cause.Start.Unix(), strings.ReplaceAll(cause.Text, " ", "-"))}
 		for _, e := range effects {
+			text.Folded.IsOpen = text.Folded.IsOpen || e.Kind == "guest"
 			when := e.When(now)
 			if duration := e.Lasted(now); duration != "" {
 				when += " (" + duration + ")"
@@ -109,12 +111,23 @@ func eventRow(events []history.Event, now time.Time) []cell {
 		}
 	}
 
+	start := number(strings.TrimSpace(cause.When(now)), float64(cause.Start.Unix()))
+	start.Link = address{around: cause.Start}.String()
+
+	var ended cell
 	end := now
-	if cause.End != nil {
+	switch {
+	case cause.Lasts:
+		ended = number("not over", float64(now.Unix()))
+	case cause.End != nil && !cause.End.Equal(cause.Start):
 		end = *cause.End
+		ended = number(history.Event{Start: end}.When(now), float64(end.Unix()))
+	default:
+		end = cause.Start
 	}
 	return []cell{
-		number(strings.TrimSpace(cause.When(now)), float64(cause.Start.Unix())),
+		start,
+		ended,
 		number(cause.Lasted(now), end.Sub(cause.Start).Seconds()),
 		plain(cause.Kind),
 		alert,

@@ -8,13 +8,14 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // poolTable lists the Ceph pools. Sizes count the data once, not each replica, like STORED and MAX AVAIL in `ceph df`.
-func poolTable(f collector.MetricSet, s cluster.State, faulty faultIndex) table {
-	t := table{Title: "Pools", Columns: []string{"Pool", "Type", "State", "Copies", "Placement groups", "Used", "Free", "Quota"}}
+func poolTable(f collector.MetricSet, s cluster.State, faulty faultIndex, latest history.Latest) table {
+	t := table{Title: "Pools", Columns: []string{"Pool", "Type", "State", "Copies", "Placement groups", "Used", "Free", "Quota", "Full in"}}
 	if cephIsUnknown(s) {
 		t.Note = cephNotRead
 		t.Unknown = true
@@ -48,7 +49,7 @@ func poolTable(f collector.MetricSet, s cluster.State, faulty faultIndex) table 
 		kept := formattedCell(copies, id, "%.0f")
 		kept.Note = formattedCell(needed, id, "configured, %.0f needed").Text
 		t.Rows = append(t.Rows, []cell{
-			plain(pool.Label("name")).at(placeOfNode(s, s.SourceNode, poolsTab)),
+			{Text: pool.Label("name"), Link: address{pool: pool.Label("name")}.String(), Place: placeOfNode(s, anyOnlineNode(s), poolsTab)},
 			plain(pool.Label("type")),
 			condition(verdict.PoolCondition(s, pgs)),
 			kept,
@@ -56,11 +57,24 @@ func poolTable(f collector.MetricSet, s cluster.State, faulty faultIndex) table 
 			used,
 			free,
 			sizeCell(quotas[id]),
+			durationCell(latest.PoolFull[pool.Label("name")]),
 		})
 	}
 
 	slices.SortFunc(t.Rows, func(a, b []cell) int { return cmp.Compare(a[0].Text, b[0].Text) })
 	return t
+}
+
+// growingPoolsUsed returns the used share of the pools that have a forecast, by their names.
+func growingPoolsUsed(f collector.MetricSet, latest history.Latest) map[string]float64 {
+	used := map[string]float64{}
+	ratios := f.By(metricname.CephPoolPercentUsed, "pool_id")
+	for pool := range f.Each(metricname.CephPoolMetadata) {
+		if name := pool.Label("name"); latest.PoolFull[name] > 0 {
+			used[name] = ratios[pool.Label("pool_id")]
+		}
+	}
+	return used
 }
 
 // poolPGs counts the placement groups of a pool. If Ceph was read through the API, it counts those of all pools, which have no ID.

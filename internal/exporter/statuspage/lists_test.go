@@ -111,15 +111,15 @@ func TestTheHistoryIsNewestFirstWithEffectsUnderTheirCause(t *testing.T) {
 	now := time.Date(2026, 3, 4, 23, 0, 0, 0, time.Local)
 	l := historyTable(sampleEvents(now)[:5], nil, now)
 	want := []string{
-		"Time|Duration|Kind|Alert|Event",
-		"03:00||migration||101 moved from pve1 to pve2",
-		"02:00||migration||100 moved from pve1 to pve2",
-		"01:00|11m 0s|node|critical|pve2 lost contact with the cluster effects: 2",
+		"Time|End|Duration|Kind|Alert|Event",
+		"03:00|||migration||101 moved from pve1 to pve2",
+		"02:00|||migration||100 moved from pve1 to pve2",
+		"01:00|01:11|11m 0s|node|critical|pve2 lost contact with the cluster effects: 2",
 	}
 	if d := cmp.Diff(want, linesOf(l)); d != "" {
 		t.Fatal(d)
 	}
-	if d := cmp.Diff([]string{"01:00 (11m 0s) guests off: 101 web1", "01:02 (9m 0s) alert NodeDown"}, l.Rows[2][4].Folded.Lines); d != "" {
+	if d := cmp.Diff([]string{"01:00 (11m 0s) guests off: 101 web1", "01:02 (9m 0s) alert NodeDown"}, l.Rows[2][5].Folded.Lines); d != "" {
 		t.Error(d)
 	}
 }

@@ -36,7 +36,7 @@ func lastKnownGuests(s cluster.State, problems []cluster.Problem) table {
 
 	for _, vmid := range slices.Sorted(maps.Keys(named)) {
 		state := condition(verdict.Condition{Severity: cluster.Unknown, Text: "may be off"})
-		t.Rows = append(t.Rows, []cell{number(named[vmid].String(), float64(vmid)), state})
+		t.Rows = append(t.Rows, []cell{{Text: named[vmid].String(), Order: pve.Float{V: float64(vmid), Known: true}, Link: "?guest=" + named[vmid].ID}, state})
 	}
 	if t.Rows != nil {
 		t.Note += " These are only the guests that the problems name."

@@ -2,9 +2,11 @@ package statuspage
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // maxCardLines is the highest number of lines that a card shows. For further lines, it shows only their number.
@@ -20,7 +22,17 @@ type card struct {
 	Note     string // what the answer does not cover, or why it is unknown
 	Loading  bool   // the page refreshes sooner
 
-	lines []verdict.Line // the most important first
+	lines []verdict.Line    // the most important first
+	links map[string]string // by the name of a line; may be nil
+}
+
+// LinkOf returns the address of the page that a line is about, or "".
+func (c card) LinkOf(l verdict.Line) string {
+	first, _, _ := strings.Cut(l.Name, " ")
+	if id, isGuest := pve.ParseGuestID(first); isGuest && id.Kind != "" && !strings.Contains(l.Name, ", ") {
+		return guestLink(id)
+	}
+	return c.links[l.Name]
 }
 
 // Lines returns the lines that the card shows.

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -24,9 +25,10 @@ const (
 	noForecast = time.Duration(math.MaxInt64)
 )
 
-// A space is a storage, a root file system or a pool of Ceph, with its forecast.
+// A space is a storage, a root file system, a pool of Ceph or a file system of a guest, with its forecast.
 type space struct {
 	name     string
+	link     string
 	severity cluster.Severity
 	used     float64 // from 0 to 1
 	fullIn   time.Duration
@@ -34,14 +36,15 @@ type space struct {
 }
 
 // spaceCard lists the storages in the order in which they become full. Those without a forecast follow, the fullest first.
-func spaceCard(s cluster.State, latest history.Latest, containers []containerSpace) card {
-	c := card{Title: "Storage that is full first", Tab: "storages", Severity: cluster.Info}
+func spaceCard(s cluster.State, latest history.Latest, containers []containerSpace, ofGuests ...space) card {
+	c := card{Title: "What fills up next", Tab: "storages", Severity: cluster.Info, links: map[string]string{}}
 	all, unknown := spaces(s, latest)
 	if all == nil || !s.HasQuorum() {
 		c.setUnknown()
 		return c
 	}
 
+	all = append(all, ofGuests...)
 	slices.SortStableFunc(all, func(a, b space) int { return cmp.Or(cmp.Compare(a.fullIn, b.fullIn), cmp.Compare(b.used, a.used)) })
 	for i, v := range all {
 		if i >= minSpaceLines && v.forecast == "" && !isFault(v.severity) {
@@ -53,6 +56,7 @@ func spaceCard(s cluster.State, latest history.Latest, containers []containerSpa
 			text += ", " + v.forecast
 		}
 		c.add(v.severity, v.name, text)
+		c.links[v.name] = v.link
 		c.Severity = cluster.Worst(c.Severity, v.severity)
 	}
 
@@ -62,7 +66,7 @@ func spaceCard(s cluster.State, latest history.Latest, containers []containerSpa
 	c.Answer = all[0].name + ": " + all[0].forecast
 	switch {
 	case all[0].forecast != "":
-	case s.Remote: // it never has a forecast
+	case s.Remote:
 		c.Title = "Fullest storage"
 		c.Answer = all[0].name + ": " + c.lines[0].Text
 	default:
@@ -76,12 +80,38 @@ func spaceCard(s cluster.State, latest history.Latest, containers []containerSpa
 	case len(latest.WithTrend) == 0:
 		c.Note = "Forecasts need two days of data."
 	default:
-		c.Note = "From the growth of the last two days."
+		c.Note = growthNote(latest)
 	}
 	if unknown != nil {
 		c.Note = strings.TrimSpace(c.Note + " Unknown: " + human.ShortList(unknown) + ".")
 	}
 	return c
+}
+
+func growthNote(latest history.Latest) string {
+	if latest.IsTrendOfWeeks {
+		return "From the growth of up to two weeks."
+	}
+	return "From the growth of the last two days."
+}
+
+// guestSpaces returns the file systems of guests that have a forecast or a fault. nearlyFullContainers has the faults of containers.
+func guestSpaces(s cluster.State, guests []verdict.GuestCondition, load loads, latest history.Latest) (all []space) {
+	for _, g := range guests {
+		for _, f := range fileSystemsOf(s, g, load, latest) {
+			isListed := f.fullIn > 0
+			if f.severity != "" {
+				isListed = g.Kind == pve.KindVM
+			}
+			if isListed {
+				usage := verdict.StorageUsage{Severity: cmp.Or(f.severity, cluster.Info), Used: f.Share(), IsFull: f.severity == cluster.Critical}
+				v := newSpace(g.Guest.String()+" "+f.MountPoint, usage, f.fullIn)
+				v.link = guestLink(g.ID())
+				all = append(all, v)
+			}
+		}
+	}
+	return all
 }
 
 // spaces returns what can become full, and the names of the storages whose usage is unknown.
@@ -142,6 +172,7 @@ func poolSpaces(s cluster.State, latest history.Latest) map[string]space {
 	for name, used := range latest.PoolUsed {
 		u := verdict.PoolUsage(s, name, used)
 		v := newSpace("Ceph pool "+name, u, latest.PoolFull[name])
+		v.link = address{pool: name}.String()
 
 		growsFast := latest.GrowingPools[name] > 0
 		if growsFast || hasSpaceAlert(s, cluster.CephPoolNearFull, u) {
@@ -161,6 +192,10 @@ func poolSpaces(s cluster.State, latest history.Latest) map[string]space {
 
 func storageSpace(s cluster.State, u verdict.StorageUsage, latest history.Latest) space {
 	v := newSpace(storageName(u), u, latest.Full[u.Node+"/"+u.Name])
+	v.link = address{storage: u.Name, node: u.Node}.String()
+	if u.IsRoot() {
+		v.link = nodeLink(u.Node)
+	}
 	if hasSpaceAlert(s, cluster.StorageGrowth, u) {
 		v.severity = cluster.Worst(v.severity, cluster.Warning)
 	}
@@ -176,7 +211,7 @@ func newSpace(name string, u verdict.StorageUsage, secondsLeft float64) space {
 		v.forecast = "full now"
 	case secondsLeft > 0:
 		v.fullIn = time.Duration(secondsLeft) * time.Second
-		v.forecast = "full in " + human.RoundedDuration(v.fullIn)
+		v.forecast = fullInText(secondsLeft)
 	}
 	return v
 }

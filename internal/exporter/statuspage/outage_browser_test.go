@@ -30,19 +30,20 @@ func TestBrowserShowsNoOldVerdictOfADeadNode(t *testing.T) {
 func TestBrowserSearchesAllRowsAfterAClickInTheDiagram(t *testing.T) {
 	b := newBrowser(t)
 	b.open(servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now())).url, desk())
-	const ofFirstNode, all = "vm:100 (gateway1),vm:103 (mail1)", "Guests 5"
+	const osdNames = "#osds td:first-child"
 
-	b.click("h3 a", "pve1")
-	b.expect(texts(guestNames), ofFirstNode)
+	b.click(".marks a", "osd.1")
+	b.expect(texts(osdNames), "osd.1")
 	b.eval(`history.back()`)
-	b.expect(texts(`nav a[href="#guests"], .list`), all)
-	b.click("h3 a", "pve1")
-	b.expect(texts(guestNames), ofFirstNode)
-	b.search("web1")
-	b.expect(texts(guestNames), "vm:101 (web1)")
+	b.expect(texts(`nav a[href="#osds"], .list`), "OSDs 6")
+	b.click(".marks a", "osd.1")
+	b.expect(texts(osdNames), "osd.1")
+	b.search("osd.4")
+	b.expect(texts(osdNames), "osd.4")
 
 	// The overview does not show the menus, so its search does not keep what they had.
 	b.search("")
+	b.click("nav a", "Guests")
 	b.choose("#guests select[name=Node]", "pve1")
 	b.click("nav a", "Overview")
 	b.expect(texts(".list"), "")
@@ -93,7 +94,8 @@ func TestBrowserShowsAFailedFailoverOnEachTabOfAPhone(t *testing.T) {
 	}
 	b.open(servePage(t, v).url+"/#nodes", phone())
 	b.draw("outage/other-tab-phone")
-	b.expect(texts("header li, header li a")+`.map(text => text.split("\n")[0])`, "pve2 is offline,runbook,failover failed,runbook")
+	b.expect(texts("header li, header li small a")+`.map(text => text.split("\n")[0])`, "pve2 is offline,runbook,failover failed,runbook")
+	b.expect(`document.querySelector("header li a").search`, "?node=pve2")
 }
 
 func TestBrowserShowsThePageWithOnlyAToken(t *testing.T) {

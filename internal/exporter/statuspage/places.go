@@ -30,4 +30,14 @@ func placeOf(s cluster.State, node, resource, tab string) place {
 	return place("v1:0:=" + url.PathEscape(resource) + tab)
 }
 
+// anyOnlineNode returns a node for the place of something that all nodes share.
+func anyOnlineNode(s cluster.State) string {
+	for _, n := range s.Nodes {
+		if s.SourceNode == "" && n.Online {
+			return n.Name
+		}
+	}
+	return s.SourceNode
+}
+
 func placeOfNode(s cluster.State, node, tab string) place { return placeOf(s, node, "node/"+node, tab) }

@@ -36,7 +36,7 @@ func TestBrowserRefreshesBehindAProxyWithAPathAndALogin(t *testing.T) {
 	shown.Store(new(sample{nodes: 3, guests: 5, faults: true}.view(t, time.Now())))
 	b.eval(`restart()`)
 	b.expect(texts("#old, h1"), "lab: NOT HEALTHY")
-	b.expect(`[document.querySelector("header li a").pathname, document.querySelector("footer a").pathname]`, "/quorate/runbooks/NodeDown,/quorate/metrics")
+	b.expect(`[document.querySelector("header li small a").pathname, document.querySelector("footer a").pathname]`, "/quorate/runbooks/NodeDown,/quorate/metrics")
 
 	shown.Store(nil)
 	b.eval(`restart()`)

@@ -98,7 +98,7 @@ pve_ha_service_node_info{id=%[1]q,node=%[2]q} 1`, m[1], m[2])
 		}
 	}
 	known.events = sampleEvents(now)
-	known.charts = sampleCharts()
+	known.charts = sampleCharts(now)
 	return with(b.String(), changes...), known
 }
 

@@ -112,7 +112,7 @@ func (c sample) view(t *testing.T, now time.Time) view {
 		}
 	}
 	known.events = sampleEvents(now)
-	known.charts = sampleCharts()
+	known.charts = sampleCharts(now)
 	return viewOf(told(t, c.metrics()), now, known)
 }
 
@@ -132,22 +132,21 @@ func sampleEvents(now time.Time) []history.Event {
 	return events
 }
 
-// sampleCharts have a gap.
-func sampleCharts() (all []history.Chart) {
-	for i, title := range []string{"CPU of the busiest node", "Memory of the fullest node", "Fullest OSD"} {
-		var points []string
-		var y float64
-		for x := 0.0; x <= 240; x += 2.5 {
-			y = 25 + (8*math.Sin(x/20)+2*math.Sin(x/3))/float64(1+3*i*i)
-			points = append(points, fmt.Sprintf("%.1f,%.1f", x, y))
+// sampleCharts are those of a day with a gap, and with the outage of sampleEvents.
+func sampleCharts(now time.Time) history.Charts {
+	c := history.Charts{Period: history.Period{From: now.Add(-24 * time.Hour), To: now}, Step: 5 * time.Minute}
+	for i, title := range []string{"CPU of the busiest node", "Memory of the fullest node", "I/O wait"} {
+		values := make([]float64, 288)
+		for x := range values {
+			values[x] = 0.4 + (0.2*math.Sin(float64(x)/20)+0.05*math.Sin(float64(x)/3))/float64(1+3*i*i)
+			if x/20 == 6 {
+				values[x] = math.NaN()
+			}
 		}
-		all = append(all, history.Chart{
-			Title:  title,
-			Now:    fmt.Sprintf("%.0f %%", 100-2.5*y),
-			Lines:  []string{strings.Join(points[:40], " "), strings.Join(points[46:], " ")},
-			Values: []history.Tick{{Text: "100 %"}, {Text: "50 %", Percent: 50}, {Text: "0 %", Percent: 100}},
-			Times:  []history.Tick{{Text: "18:00", Percent: 15}, {Text: "00:00", Percent: 40}, {Text: "06:00", Percent: 65}, {Text: "12:00", Percent: 90}},
-		})
+		c.All = append(c.All, history.Chart{Title: title, Lines: []history.Line{{Name: title, Values: values}}})
 	}
-	return all
+
+	loss := sampleEvents(now)[0]
+	c.Marks = []history.Mark{{Period: history.Period{From: loss.Start, To: *loss.End}, Kind: history.OutageMark, Text: loss.Text}}
+	return c
 }

@@ -22,7 +22,9 @@ type table struct {
 	Columns []string
 	Filters []string // columns by whose values the user can filter the rows
 	Rows    [][]cell
-	Shown   int // rows that are visible until the user asks for more; 0 means the script's default
+	Below   []cell // notes below the rows
+	IsPart  bool   // it is a part of another page, and no tab
+	Shown   int    // rows that are visible until the user asks for more; 0 means the script's default
 }
 
 // A cell is a text with a severity, and can have a bar.
@@ -34,7 +36,6 @@ type cell struct {
 	Bar      bool
 	Percent  int    // length of the bar
 	Link     string // URL
-	Node     string // node whose status page the cell links to
 	Place    place  // target of a link into the web interface of Proxmox VE
 	Lasts    bool   // the event has not ended, so its row stays visible beyond table.Shown
 	Folded   *folded
@@ -48,7 +49,7 @@ type folded struct {
 }
 
 // ID is the fragment of the table's URL.
-func (t table) ID() string { return strings.ToLower(t.Title) }
+func (t table) ID() string { return strings.ReplaceAll(strings.ToLower(t.Title), " ", "-") }
 
 // HasFilter reports whether the user can filter the rows by the values of a column.
 func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters, column) }
@@ -57,7 +58,7 @@ func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters,
 func (table) SortsDown(column string) bool {
 	return slices.Contains([]string{
 		"CPU", "Memory", "Disk", "Root disk", "Used", "Temperature", "Wear", "Updates", "Running guests", "Last backup", "For", "Duration",
-		"Stay off", "Uncertain", "Restarted by HA",
+		"Stay off", "Uncertain", "Restarted by HA", "File system", "Down", "Outages",
 	}, column)
 }
 
@@ -123,10 +124,9 @@ func (c cell) write(b *strings.Builder) {
 	if c.Bar {
 		b.WriteString(`<span class="bar" style="--part:` + strconv.Itoa(c.Percent) + `%"></span>`)
 	}
-	if c.Link != "" || c.Node != "" {
+	if c.Link != "" {
 		b.WriteString("<a")
 		writeAttribute(b, "href", c.Link)
-		writeAttribute(b, "data-page", c.Node)
 		b.WriteString(">" + template.HTMLEscapeString(c.Text) + "</a>")
 	} else {
 		b.WriteString(string(prose(c.Text)))

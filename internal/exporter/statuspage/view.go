@@ -37,10 +37,17 @@ type view struct {
 	Tiles         []verdict.Tile
 	Cards         []card
 	Interface     string // node whose Proxmox VE web interface the links open; "" means no links
-	Diagram       diagram
-	Charts        []history.Chart
-	Lists         []table
+	// InterfaceAddress is HOST:PORT of that interface for an exporter that is not on a node.
+	InterfaceAddress string
 
+	Busiest *card
+	Diagram diagram
+	Lists   []table
+	Charts  *chartsView  // nil without a Prometheus
+	Subject *subjectView // replaces the overview and the tables; nil on the status page itself
+	HasPast bool         // the page has a Prometheus, or advises one
+
+	judged      judged
 	disks       []cluster.Disk
 	lacksAccess bool // the exporter reads no node, because of its token or a certificate
 }
@@ -108,9 +115,21 @@ func (v view) Worst() cluster.Severity {
 	return worst
 }
 
-// HasCardsLast reports whether the diagram comes before the cards: during a critical problem, and for a remote exporter, whose cards say
-// little.
-func (v view) HasCardsLast() bool { return v.Remote || v.Worst() == cluster.Critical }
+// HasCardsLast reports whether the diagram comes before the cards and the charts, as in an outage.
+func (v view) HasCardsLast() bool {
+	return v.Remote && len(v.Problems) > 0 || v.Worst() == cluster.Critical
+}
+
+// NodeNames returns the names that the script links to the pages of their nodes, separated by spaces.
+func (v view) NodeNames() string {
+	var names []string
+	for _, b := range v.Diagram.Boxes {
+		if b.IsNode {
+			names = append(names, b.Name)
+		}
+	}
+	return strings.Join(names, " ")
+}
 
 // newView builds the status page from one scrape. The metrics in f supply values that the state does not have, such as CPU usage. day is
 // what the pager has of the last 24 hours, and dayErr says why that is missing or incomplete.
@@ -136,6 +155,9 @@ func newView(s cluster.State, f collector.MetricSet, day history.Day, dayErr err
 	if s.Remote {
 		latest.Updates = f.By(metricname.UpdatesPending, "node")
 	}
+	if latest.IsTrendOfWeeks {
+		latest.PoolUsed = growingPoolsUsed(f, latest)
+	}
 	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
 	faulty := newFaultIndex(found)
@@ -149,9 +171,10 @@ func newView(s cluster.State, f collector.MetricSet, day history.Day, dayErr err
 	faulty.colorTiles(v.Tiles, s, guests)
 
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load, faulty)
-	v.Diagram.listLostGuests(s, saved)
+	v.Diagram.listLostGuests(s, saved, f.By(metricname.PVEOnBootStatus, "id"))
 
-	guestList := guestTable(s, guests, f.States(metricname.PVEHAState), load, faulty)
+	guestList := guestTable(s, guests, f.States(metricname.PVEHAState), load, faulty, latest)
+	guestList.Below = unseenVMs(s)
 	switch {
 	case v.LastAnswer != nil:
 		v.Diagram = v.LastAnswer.diagram(s.LastSeen)
@@ -163,16 +186,24 @@ func newView(s cluster.State, f collector.MetricSet, day history.Day, dayErr err
 		unlessUnread(s, nodeTable(s, found, load, latest, faulty)),
 		guestList,
 		unlessUnread(s, storageTable(s, latest)),
-		poolTable(f, s, faulty),
+		poolTable(f, s, faulty, latest),
 		osdTable(f, s),
 		unlessUnread(s, saved.table()),
-		hardwareTable(f, s),
+		hardwareTable(f, s, found),
 		whatIfTable(s, losses),
 		alertTable(s, day.CoreAlerts),
 	)
 	v.addHistory(day, dayErr)
 
-	space := spaceCard(s, latest, nearlyFullContainers(s, guests, load))
+	v.judged = judged{state: s, facts: f, found: found, guests: guests, losses: losses, saved: saved, load: load, faulty: faulty, latest: latest}
+	if s.AlertState != nil {
+		v.judged.alerts = s.AlertState.Alerts
+	} else if day.CoreAlerts != nil {
+		v.judged.alerts = day.CoreAlerts.All
+	}
+
+	v.Busiest = busiestCard(guests, load)
+	space := spaceCard(s, latest, nearlyFullContainers(s, guests, load), guestSpaces(s, guests, load, latest)...)
 	if s.Remote {
 		v.Cards = remoteCards(s, saved, space)
 		v.addEventsCard(f, s, day, dayErr)
@@ -204,12 +235,12 @@ func affectedGuests(problems []cluster.Problem, guests []verdict.GuestCondition)
 		}
 	}
 
-	if len(byState) == 1 { // several states are worth a summary
-		for state, names := range byState {
-			if len(names) <= maxAffectedNames && areAllNamed(names, state.Severity, problems) {
-				return nil
-			}
-		}
+	isRepetition := true
+	for state, names := range byState {
+		isRepetition = isRepetition && areAllNamed(names, state.Severity, problems)
+	}
+	if isRepetition {
+		return nil
 	}
 
 	for state, names := range byState {
@@ -229,15 +260,18 @@ func affectedGuests(problems []cluster.Problem, guests []verdict.GuestCondition)
 
 // areAllNamed reports whether each of some guests is in the sentence of a problem with this severity.
 func areAllNamed(guests []string, severity cluster.Severity, problems []cluster.Problem) bool {
-	var words []string
+	words := map[string]bool{}
 	for _, p := range problems {
-		if p.Severity == severity {
-			words = append(words, strings.FieldsFunc(p.Sentence(), func(r rune) bool { return strings.ContainsRune(" ,;", r) })...)
+		if p.Severity != severity {
+			continue
+		}
+		for word := range strings.FieldsFuncSeq(p.Sentence(), func(r rune) bool { return strings.ContainsRune(" ,;", r) }) {
+			words[word] = true
 		}
 	}
 
 	for _, g := range guests {
-		if id, _, _ := strings.Cut(g, " "); !slices.Contains(words, id) {
+		if id, _, _ := strings.Cut(g, " "); !words[id] {
 			return false
 		}
 	}

@@ -200,8 +200,8 @@ func TestAnUnknownQuorumIsNotShownAsLost(t *testing.T) {
 	}
 }
 
-func TestAFewGuestsThatTheProblemsNameAreNotRepeatedAboveThem(t *testing.T) {
-	v := sample{nodes: 3, guests: 3, faults: true}.fullView(t, time.Now())
+func TestGuestsThatTheProblemsNameAreNotRepeatedAboveThem(t *testing.T) {
+	v := sample{nodes: 3, guests: 90, faults: true}.fullView(t, time.Now())
 	isNamed := slices.ContainsFunc(v.Problems, func(p cluster.Problem) bool { return strings.Contains(p.Sentence(), "vm:102 (db1)") })
 	if !isNamed || v.Affected != nil {
 		t.Errorf("the affected guests are %v, and the problems %v", v.Affected, v.Problems)
@@ -214,7 +214,7 @@ func TestTheAffectedGuestsAreAboveTheProblemsAndFewAreNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	var page strings.Builder
-	if err := h.page.Execute(&page, sample{nodes: 20, guests: 500, faults: true}.fullView(t, time.Now())); err != nil {
+	if err := h.page.Execute(&page, sample{nodes: 20, guests: 500, faults: true}.fullView(t, time.Now(), `ceph_pg_active{pool_id="1"} 100`)); err != nil {
 		t.Fatal(err)
 	}
 

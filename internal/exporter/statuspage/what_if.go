@@ -26,31 +26,47 @@ func whatIfTable(s cluster.State, losses []forecast.Loss) table {
 
 	for _, l := range losses {
 		answer := forecast.AnswerOf(s, forecast.NodeFailure(s, l.Node), l)
-		text, severity := answer.Verdict()
 		stayOff := l.GuestsWith(forecast.StaysOff)
-
-		if severity == cluster.OK && stayOff != nil {
-			text += ", but " + human.Count(len(stayOff), "guest") + human.Plural(len(stayOff), " stays off", " stay off")
-			severity = cluster.Info
-		}
-		if severity == cluster.Unknown { // with a token, that can be so for ever, and must not mark the tab
-			severity = cluster.Info
+		result := outcomeOf(answer)
+		if result.Severity == cluster.OK && stayOff != nil {
+			result.Text += ", but " + human.Count(len(stayOff), "guest") + human.Plural(len(stayOff), " stays off", " stay off")
+			result.Severity = cluster.Info
 		}
 
-		outcome := condition(verdict.Condition{Severity: severity, Text: text})
+		outcome := condition(result)
 		if lines := whatIfLines(answer); lines != nil {
 			outcome.Folded = &folded{ID: "what-if " + l.Node, Lines: lines, IsOpen: len(s.Guests) <= maxNamedGuests}
 		}
 
+		off := countCell(len(stayOff))
+		if slices.ContainsFunc(l.Reasons, stopsOtherNodes) {
+			off = number("all guests", float64(len(s.Guests)))
+			off.Note = "can stop"
+		}
+
 		t.Rows = append(t.Rows, []cell{
-			plain(l.Node),
-			countCell(len(stayOff)),
+			nodeCell(l.Node),
+			off,
 			countCell(len(l.GuestsWith(forecast.MayNotStart)) + len(l.GuestsWith(forecast.OutcomeUnknown))),
 			countCell(len(l.GuestsWith(forecast.Starts))),
 			outcome,
 		})
 	}
 	return t
+}
+
+// outcomeOf returns whether the cluster survives. With a token, that can be unknown for ever, which must not mark the tab.
+func outcomeOf(a forecast.Answer) verdict.Condition {
+	text, severity := a.Verdict()
+	if severity == cluster.Unknown {
+		severity = cluster.Info
+	}
+	return verdict.Condition{Severity: severity, Text: text}
+}
+
+// stopsOtherNodes reports whether a reason why the cluster does not survive also hits the guests of the nodes that remain.
+func stopsOtherNodes(reason cluster.Problem) bool {
+	return slices.Contains([]cluster.Code{cluster.QuorumWouldBeLost, cluster.MonitorQuorumWouldBeLost, cluster.PGsWouldGoOffline}, reason.Code)
 }
 
 func countCell(n int) cell { return number(strconv.Itoa(n), float64(n)) }
@@ -62,14 +78,17 @@ func whatIfLines(a forecast.Answer) []string {
 		lines = append(lines, "Ceph: "+a.Ceph.Availability())
 	}
 
-	order := []forecast.Outcome{forecast.StaysOff, forecast.MayNotStart, forecast.OutcomeUnknown, forecast.Starts}
-	worstFirst := func(a, b forecast.Guest) int {
-		return cmp.Compare(slices.Index(order, a.Outcome), slices.Index(order, b.Outcome))
-	}
-	for _, g := range slices.SortedStableFunc(slices.Values(a.Guests), worstFirst) {
+	for _, g := range worstOutcomeFirst(a.Guests) {
 		lines = append(lines, g.Guest.String()+" "+a.ResultOf(g))
 	}
 	return lines
+}
+
+func worstOutcomeFirst(guests []forecast.Guest) []forecast.Guest {
+	order := []forecast.Outcome{forecast.StaysOff, forecast.MayNotStart, forecast.OutcomeUnknown, forecast.Starts}
+	return slices.SortedStableFunc(slices.Values(guests), func(a, b forecast.Guest) int {
+		return cmp.Compare(slices.Index(order, a.Outcome), slices.Index(order, b.Outcome))
+	})
 }
 
 // TabOf returns the ID of the tab that a click on a tile opens, or "".

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -19,7 +20,7 @@ import (
 // readByCommands returns the metrics that `quorate history`, the relay, the status page or a runbook needs. They must be listed here,
 // because no rule or dashboard names them, and dropUnread would otherwise drop them.
 func readByCommands() []string {
-	return []string{
+	return slices.Concat(history.OutageMetrics(), history.ChartMetrics(), []string{
 		metricname.PagerSentTimestamp,
 		metricname.PagerBootSentTimestamp,
 		metricname.PagerAlertSentTimestamp,
@@ -32,9 +33,7 @@ func readByCommands() []string {
 		metricname.PagerFileLostTimestamp,
 		metricname.GuestStopTimestamp,
 		metricname.QEMUMigrationRAMTransferredBytes,
-		metricname.CephPoolReadBytes,
-		metricname.CephPoolWrittenBytes,
-	}
+	})
 }
 
 // finerBuckets matches the buckets that a large cluster drops from the histograms of the round-trip time. That saves many series: 20 nodes

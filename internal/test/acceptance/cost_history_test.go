@@ -15,6 +15,8 @@ import (
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/tsdb/chunkenc"
 	"github.com/prometheus/prometheus/tsdb/chunks"
+
+	"github.com/quorate/quorate/internal/test/tsdbblock"
 )
 
 // historyMetrics selects the series that `quorate history` of both releases reads in a healthy cluster.
@@ -86,7 +88,7 @@ func (s storedSeries) endMark(week time.Time) (chunks.Meta, error) {
 // writeDay writes a day of the week as a block.
 func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.Time) (err error) {
 	begin := week.Add(time.Duration(day) * 24 * time.Hour)
-	b := block{number: day, from: begin.UnixMilli(), to: begin.Add(24 * time.Hour).UnixMilli()}
+	b := tsdbblock.Block{Number: day, From: begin.UnixMilli(), To: begin.Add(24 * time.Hour).UnixMilli()}
 
 	type content struct {
 		chunk int
@@ -113,10 +115,10 @@ func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.
 			own = append(own, mark)
 		}
 		if len(own) > 0 {
-			b.series = append(b.series, blockSeries{s.labels, own})
+			b.Series = append(b.Series, tsdbblock.Series{Labels: s.labels, Chunks: own})
 		}
 	}
-	return b.write(t, data)
+	return b.Write(t.Context(), data)
 }
 
 // A historyCost is what `quorate history --since 7d` needs.

@@ -1,27 +1,23 @@
 package acceptance
 
 import (
-	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/prometheus/common/model"
-	"github.com/prometheus/prometheus/model/labels"
-	"github.com/prometheus/prometheus/storage"
 	"github.com/prometheus/prometheus/tsdb/chunkenc"
 	"github.com/prometheus/prometheus/tsdb/chunks"
-	"github.com/prometheus/prometheus/tsdb/index"
+
+	"github.com/quorate/quorate/internal/test/tsdbblock"
 )
 
 const (
-	month        = 30 * 24 * time.Hour
+	storedTime   = 30 * 24 * time.Hour
 	headLength   = 2 * time.Hour
 	noCompaction = "--storage.tsdb.max-block-duration=2h"
 )
@@ -119,7 +115,7 @@ func (p installedPager) writeMonth(t *testing.T, state *steadyState, rules []*pa
 	for i, length := range olderBlocks() {
 		needed = slices.DeleteFunc(needed, func(s steadySeries) bool { return reach[s.labels.Get(model.MetricNameLabel)] <= age })
 		to := headBegins.Add(headLength - age)
-		write(1+i, needed, to.Add(-min(length, month-age)), to)
+		write(1+i, needed, to.Add(-min(length, storedTime-age)), to)
 		age += length
 	}
 
@@ -133,7 +129,7 @@ func (p installedPager) writeMonth(t *testing.T, state *steadyState, rules []*pa
 // writeSteadyBlock writes the samples after from, with the last one at to. Series with the same pattern are encoded once.
 func writeSteadyBlock(t *testing.T, data string, number int, all []steadySeries, from, to time.Time) error {
 	made := map[pattern][]chunks.Meta{}
-	b := block{number: number, from: from.UnixMilli() + 1, to: to.UnixMilli() + 1}
+	b := tsdbblock.Block{Number: number, From: from.UnixMilli() + 1, To: to.UnixMilli() + 1}
 	for _, s := range all {
 		encoded, known := made[s.pattern]
 		if !known {
@@ -143,9 +139,9 @@ func writeSteadyBlock(t *testing.T, data string, number int, all []steadySeries,
 			}
 			made[s.pattern] = encoded
 		}
-		b.series = append(b.series, blockSeries{s.labels, encoded})
+		b.Series = append(b.Series, tsdbblock.Series{Labels: s.labels, Chunks: encoded})
 	}
-	return b.write(t, data)
+	return b.Write(t.Context(), data)
 }
 
 // encode cuts the chunks as Prometheus does: after 120 samples, or after two hours.
@@ -167,49 +163,4 @@ func (p pattern) encode(from, to time.Time) (all []chunks.Meta, _ error) {
 		all = append(all, c)
 	}
 	return all, nil
-}
-
-// A block is a directory of Prometheus with the samples of some time.
-type block struct {
-	number   int
-	from, to int64         // milliseconds; to is not part of the block
-	series   []blockSeries // in the order of their labels
-}
-
-type blockSeries struct {
-	labels labels.Labels
-	chunks []chunks.Meta
-}
-
-// write does not use the block writer of Prometheus, which needs minutes because it appends each sample.
-func (b block) write(t *testing.T, data string) error {
-	id := fmt.Sprintf("01J00000000000000000000%03d", b.number)
-	dir := filepath.Join(data, id)
-	samples, err := chunks.NewWriter(filepath.Join(dir, "chunks"))
-	if err != nil {
-		return err
-	}
-	list, err := index.NewWriter(t.Context(), filepath.Join(dir, "index"))
-	if err != nil {
-		return err
-	}
-
-	symbols := map[string]bool{}
-	for _, s := range b.series {
-		s.labels.Range(func(l labels.Label) { symbols[l.Name], symbols[l.Value] = true, true })
-	}
-	for _, symbol := range slices.Sorted(maps.Keys(symbols)) {
-		if err := list.AddSymbol(symbol); err != nil {
-			return err
-		}
-	}
-
-	for i, s := range b.series {
-		if err := errors.Join(samples.WriteChunks(s.chunks...), list.AddSeries(storage.SeriesRef(i), s.labels, s.chunks...)); err != nil {
-			return err
-		}
-	}
-
-	meta := fmt.Sprintf(`{"version":1,"ulid":%q,"minTime":%d,"maxTime":%d,"compaction":{"level":1}}`, id, b.from, b.to)
-	return errors.Join(samples.Close(), list.Close(), os.WriteFile(filepath.Join(dir, "meta.json"), []byte(meta), 0o644))
 }

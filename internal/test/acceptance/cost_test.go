@@ -38,10 +38,13 @@ func TestLabCost(t *testing.T) {
 	}
 	fmt.Printf(rowFormat, "", b.releases.last.name, b.releases.now.name, "goal", "")
 
-	// These need only files of the last release, and so do not wait for its build.
+	// These need at most files of the last release, and so do not wait for its build.
 	t.Run("core-token", b.coreWithAToken)
 	t.Run("core-package", b.coreWithThePackage)
 	t.Run("dashboards-token", b.dashboardsWithAToken)
+	t.Run("pages-30", b.pages(3, 30))
+	t.Run("pages-500", b.pages(20, 500))
+	t.Run("pages-5000", b.pages(20, 5000))
 
 	// These need a small part of the machine.
 	together(t, subtests{"vms": b.built(b.idleVMs), "scrape": b.built(b.scrapes)})

@@ -52,7 +52,7 @@ func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
 	case port == pager.PrometheusPort && n.prometheusRuns() && req.URL.Path == "/api/v1/targets":
 		answer, err = n.activeTargets(req.Context())
 	case port == pager.PrometheusPort && n.prometheusRuns():
-		answer, err = n.query(req)
+		answer, err = n.answer(req)
 	case port == pager.AlertmanagerPort && n.alertmanager != nil && req.URL.Path == "/api/v2/alerts":
 		answer, err = n.activeAlerts(req.FormValue("filter"))
 	case port == pager.AlertmanagerPort && n.alertmanager != nil && req.URL.Path == "/api/v2/status":
@@ -147,6 +147,27 @@ func (n network) query(req *http.Request) (a queryAnswer, err error) {
 		err = fmt.Errorf("the model of Prometheus has no %s", req.URL.Path)
 	}
 	return a, err
+}
+
+// answer answers a query, or a request for the values of a label.
+func (n network) answer(req *http.Request) (any, error) {
+	label, isLabel := strings.CutPrefix(strings.TrimSuffix(req.URL.Path, "/values"), "/api/v1/label/")
+	if !isLabel {
+		return n.query(req)
+	}
+
+	// The model has no prefix, and a page works with an incomplete list of metrics.
+	values := []string{}
+	if selector := req.FormValue("match[]"); selector != "" {
+		found, err := n.prometheus.instant(req.Context(), "group by ("+label+") (last_over_time("+selector+"[1h]))", n.world.wall.Now())
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range found {
+			values = append(values, s.Metric.Get(label))
+		}
+	}
+	return object{"status": "success", "data": values}, nil
 }
 
 func (n network) queryRange(ctx context.Context, text string, from, to time.Time, step time.Duration) (json.RawMessage, error) {

@@ -64,7 +64,7 @@ func (p ownPrometheus) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func (p ownPrometheus) query(req *http.Request) ([]byte, error) {
-	answer, err := p.queries.query(req)
+	answer, err := p.queries.answer(req)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ type historyLine struct {
 
 var (
 	historyTab  = regexp.MustCompile(`(?s)<section id="history".*?</section>`)
-	historyRow  = regexp.MustCompile(`(?s)<tr><td[^>]*>(?:\w+ )?(\S+)</td><td[^>]*>([^<]*)</td>.*?<td[^>]*>(?:<details[^>]*><summary>)?([^<]*)(?:</td></tr>| <small>)`)
+	historyRow  = regexp.MustCompile(`(?s)<tr><td[^>]*><a[^>]*>(?:\w+ )?(\S+)</a></td><td[^>]*>[^<]*</td><td[^>]*>([^<]*)</td>.*?<td[^>]*>(?:<details[^>]*><summary>)?([^<]*)(?:</td></tr>| <small>)`)
 	foldedEvent = regexp.MustCompile(`<div>(?:\w+ )?(\d\d:\d\d) (?:\((\d[^)]*)\) )?(.*?)</div>`)
 )
 

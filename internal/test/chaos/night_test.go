@@ -248,7 +248,7 @@ func wantAllParts(t *testing.T, page string) {
 			t.Errorf("the page lacks %q", want)
 		}
 	}
-	if strings.Contains(page, "<p>99 %</p>") {
+	if strings.Contains(page, "<b>99 %</b>") {
 		t.Error("a chart has the values of another cluster or job")
 	}
 }
