@@ -52,7 +52,7 @@ func knownViolations() []knownViolation {
 		{
 			sort: "off with mains on: the UPS node is back", seed: 292, rate: 4,
 			effect: "The node with the cable of the UPS fails on battery, and the others go off. When it is back, they stay off until " +
-				"a person switches them on.",
+				"a person switches them on, unless they have Wake-on-LAN.",
 		},
 		{
 			sort: checkAbsence + ": " + crashInReboot, seed: 1301082, rate: 1,

@@ -204,9 +204,9 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	explore(t, sample, newPlanWithRoom, all).checkSeeds(t, tally{
 		known: map[string][]uint64{
 			idle:          {10328, 12209, 1301420, 8701648},
-			upsNodeIsBack: {11138, 292, 8701813},
+			upsNodeIsBack: {11138, 292},
 		},
-		waits: []uint64{11138, 8701871, 292, 1300492, 1300720, 8700598, 8701813, 8710047},
+		waits: []uint64{11138, 8701871, 292, 1300492, 1300720, 8700598, 8710047},
 	})
 
 	// A restart of pmxcfs changes the course of a sequence, so that it can miss the fault that it has found.

@@ -17,6 +17,7 @@ type ups struct {
 	forced    bool          // the primary has set FSD
 	killPower bool          // it has also written its POWERDOWNFLAG
 	cycling   bool          // the output is about to go off, or stays off for some seconds
+	isMarked  bool          // the primary has the file on-battery
 }
 
 // Times of the UPS and of NUT.
@@ -102,6 +103,10 @@ func (w *world) startUpsmon(n *node) {
 	if n == w.ups.primary {
 		w.ups.forced = false
 		w.ups.killPower = false
+		if w.ups.isMarked {
+			w.ups.isMarked = false
+			w.spawn(n, w.ups.wakeOthers)
+		}
 		w.spawn(n, w.ups.runPrimary)
 	} else {
 		w.spawn(n, func(a *activity) { w.ups.runSecondary(a, n) })
@@ -126,8 +131,10 @@ func (u *ups) runPrimary(a *activity) {
 		case onBattery == !u.mains(), w.isReplay():
 		case u.mains():
 			timer.kill()
+			u.isMarked = false
 			w.run(n, nil, "shutdown", "--undo")
 		default:
+			u.isMarked = true
 			timer = w.spawn(n, func(a *activity) {
 				a.sleep(onBatteryTimer)
 				w.spawn(n, u.runTimerScript)
@@ -145,6 +152,21 @@ func (u *ups) runPrimary(a *activity) {
 	a.sleep(upsmonPoll) // until the secondaries have seen it
 	u.shutDown(a, n, lowBatteryLimit, "--stay-on")
 	w.halt(n, false, byQuorate)
+}
+
+// wakeOthers is the function wake of the script.
+func (u *ups) wakeOthers(a *activity) {
+	for range 10 {
+		a.sleep(time.Minute)
+		if u.primary.files[shutdownScript] != "" {
+			return
+		}
+		if !u.isMarked && !u.w.quorate(u.primary) && u.w.shape.wakeOnLAN {
+			for _, n := range u.w.nodes {
+				u.w.powerOn(n)
+			}
+		}
+	}
 }
 
 func (u *ups) runTimerScript(a *activity) {

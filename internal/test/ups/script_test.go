@@ -36,3 +36,33 @@ func TestTriesOfTheScriptShareOneTimeLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestAfterACrashOnBatteryTheScriptWakesTheNodesUntilThereIsQuorum(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"script":              exampleFiles(t)["quorate"],
+		"sleep":               "#!/bin/sh\n",
+		"quorate":             "#!/bin/sh\n",
+		"ls":                  "#!/bin/sh\necho pve1 pve2\n",
+		"corosync-quorumtool": "#!/bin/sh\ntest -e pve2 && echo 'Quorate:   Yes' || echo 'Quorate:   No'\n",
+		"pvenode":             "#!/bin/sh\necho \"$*\"; : >$2\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, step := range []struct{ event, want string }{
+		{"onbatt", ""},
+		{"wake", ""}, // the mains are still off
+		{"online", ""},
+		{"wake", "wakeonlan pve1\nwakeonlan pve2\n"},
+	} {
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "./script", step.event, "unit")
+		cmd.Dir = dir
+		cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin"}
+		if out, err := cmd.CombinedOutput(); err != nil || string(out) != step.want {
+			t.Errorf("%s: %v\n%swant\n%s", step.event, err, out, step.want)
+		}
+	}
+}
