@@ -54,6 +54,9 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 	default:
 		err = d.end(ctx)
 	}
+	if byPerson { // also if HA knows the node, because it can have got its first guest during the maintenance
+		setSilence(ctx, c, s, m.Node, false, d.log)
+	}
 	if err != nil {
 		return nil, err
 	}

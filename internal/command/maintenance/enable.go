@@ -51,6 +51,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 		if err := e.recheck(ctx); err != nil {
 			return nil, stillInMaintenanceError(ctx, c, e.m, err)
 		}
+		e.silence(ctx)
 		if e.list.repaired || e.report.Changed {
 			e.report.completed(c.Clock.Now().Sub(began))
 		}
@@ -82,6 +83,7 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	if err := e.evacuate(ctx); err != nil {
 		return nil, stillInMaintenanceError(ctx, c, e.m, err)
 	}
+	e.silence(ctx)
 	e.report.completed(c.Clock.Now().Sub(began))
 	return e.report, nil
 }
