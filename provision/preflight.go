@@ -27,6 +27,9 @@ func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
 	if needsLayout(s.Spec) {
 		found.ReadLayout(ctx, targets)
 	}
+	if preflight.NeedsGuestConfigs(s.Spec, &found) {
+		found.ReadGuestConfigs(ctx, targets)
+	}
 	found.Measure(ctx, set, possibleProbes(s.Spec, found))
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return preflight.Report{}, operation.ErrInterrupted

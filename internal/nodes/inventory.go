@@ -92,6 +92,8 @@ type Inventory struct {
 	VMs        map[int]Known[pve.VM] // by VMID, if Want.VMs requests them
 	BackupJobs Known[[]pve.BackupJob]
 	Users      Known[[]pve.User]
+
+	GuestConfigs Known[map[int]pve.Settings] // by VMID; see ReadGuestConfigs
 }
 
 // A CephFound is the part of an Inventory that describes Ceph. If Ceph is not set up, all values are known and empty.

@@ -8,7 +8,8 @@ import (
 
 // A BackupHistory describes the backups of one guest on one storage after its jobs have run for a long time.
 type BackupHistory struct {
-	Gap time.Duration // the longest time between two backups
+	Gap  time.Duration // the longest time between two backups
+	Made int           // so many backups are made in the next PlanningDays
 
 	KeepsAll bool          // no job deletes a backup, so the other fields are 0
 	Reach    time.Duration // from the oldest backup to the newest, on average
@@ -19,6 +20,9 @@ type BackupHistory struct {
 // historyDays is the number of days on which HistoryOf looks at the backups. They cover each weekday and the end of a month.
 const historyDays = 35
 
+// PlanningDays is how far ahead a storage must have room for the backups that no job deletes.
+const PlanningDays = 90
+
 // maxHistory limits the backups that HistoryOf follows for one option of a retention. Older ones are extrapolated.
 const maxHistory = 1000
 
@@ -27,6 +31,11 @@ const maxHistory = 1000
 func HistoryOf(schedules []calendar.Event, retentions []Retention, now time.Time) BackupHistory {
 	runs := backupTimes{schedules: schedules, before: map[int64]time.Time{}}
 	h := BackupHistory{KeepsAll: true, Gap: runs.longestGap(now)}
+	end := now.AddDate(0, 0, PlanningDays)
+	for t := runs.lastBefore(end); t.After(now) && h.Made < 10*maxHistory; t = runs.lastBefore(t) {
+		h.Made++
+	}
+
 	for _, r := range retentions {
 		if r.KeepsAll() {
 			continue
@@ -52,6 +61,14 @@ func HistoryOf(schedules []calendar.Event, retentions []Retention, now time.Time
 		h.KeepsAll = false
 	}
 	return h
+}
+
+// Stored returns for how many backups a storage needs room.
+func (h BackupHistory) Stored() int {
+	if h.KeepsAll {
+		return h.Made
+	}
+	return min(h.Backups, h.Made)
 }
 
 // IsRarerThan reports whether backups are made less often than in old. A change of summer time makes a gap an hour longer.

@@ -48,8 +48,8 @@ func (r *run) gainsDaemons(all ...node) bool {
 
 // guestMemory is the memory of the file's guests on one node, after apply.
 type guestMemory struct {
-	mib   int64
-	grows bool // apply creates one of the guests, or gives it more
+	mib  int64
+	more int64 // MiB that apply adds in sum; it can be negative
 }
 
 // guestMemoryByNode counts each guest of the file on the node that has it now, or else on its node in the file.
@@ -72,7 +72,7 @@ func (r *run) guestMemoryByNode() map[string]guestMemory {
 			want = now
 		}
 		sum := byNode[nodeOf[g.VMID]]
-		byNode[nodeOf[g.VMID]] = guestMemory{mib: sum.mib + want, grows: sum.grows || want > now}
+		byNode[nodeOf[g.VMID]] = guestMemory{mib: sum.mib + want, more: sum.more + want - now}
 	}
 	return byNode
 }

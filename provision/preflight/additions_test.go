@@ -27,6 +27,7 @@ func built(t *testing.T) (*spec.Cluster, *nodes.Inventory) {
 	f.Ring = nodes.Is(ring)
 	f.Ceph = nodes.CephFound{Mons: nodes.Is(daemons), Mgrs: nodes.Is(daemons), MDSs: nodes.Is(daemons)}
 	f.Guests = nodes.Is([]pve.Guest{{VMID: 100, Name: "dns", Kind: "qemu", Node: "pve1", Memory: int64(c.Spec.Guests[0].Memory) << 20}})
+	f.GuestConfigs = nodes.Is(map[int]pve.Settings{})
 	return c, &f.Inventory
 }
 
@@ -62,6 +63,10 @@ func TestTooLittleMemoryIsAnErrorOnlyIfApplyAddsToTheNode(t *testing.T) {
 		{"memory that waits for the next start", func(s *spec.Spec, f *nodes.Inventory) {
 			s.Guests[0].Memory = 4096
 			f.VMs = map[int]nodes.Known[pve.VM]{100: nodes.Is(pve.VM{Memory: pve.ParseProperties("4096")})}
+		}, "warning"},
+		{"less memory in sum", func(s *spec.Spec, _ *nodes.Inventory) {
+			s.Guests[0].Memory -= 1024
+			s.Guests = append(s.Guests, spec.Guest{VMID: 101, Node: "pve1", Memory: 512})
 		}, "warning"},
 		{"an OSD", func(s *spec.Spec, _ *nodes.Inventory) {
 			s.Nodes[0].OSDs = append(slices.Clone(s.Nodes[0].OSDs), spec.OSD{Dev: "/dev/sdz"})

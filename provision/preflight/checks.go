@@ -12,7 +12,7 @@ func Checks() []Check {
 		{Name: "GuestBridges", Level: Error, Help: "No bridge of a guest looks misspelt, and the nodes on which the guest can run have it.", run: guestBridges},
 		{Name: "GuestVLANs", Level: Error, Help: "A VLAN that both a guest and its node use is on a VLAN-aware bridge.", run: guestVLANs},
 		{Name: "GuestTemplate", Level: Error, Help: "A new VM from a disk image has `cloudInit`, and no disk uses the bus of its ISO image.", run: guestTemplate},
-		{Name: "GuestAddresses", Level: Warning, Help: "The fixed address of a guest has a gateway, and no node or other guest has it.", run: guestAddresses},
+		{Name: "GuestAddresses", Level: Error, Help: "No other guest, node or server has the MAC address, the IP address or the name of a guest. A fixed address has a gateway.", run: guestAddresses},
 		{Name: "Nodes3Plus", Level: Error, Help: "The cluster has at least three votes, so that it survives the loss of a node.", run: nodes3Plus},
 		{Name: "VotesOdd", Level: Warning, Help: "The number of votes is odd.", run: votesOdd},
 		{Name: "NodeCountMax", Level: Warning, Help: "The cluster has at most 20 nodes.", run: nodeCountMax},

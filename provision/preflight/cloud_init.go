@@ -38,45 +38,18 @@ func importsFromISOs(t spec.Template) bool {
 	return strings.HasPrefix(t.Import, t.ImportStorage()+":iso/")
 }
 
-// guestAddresses warns about a fixed address of a guest that has no gateway, or that a node has too, or another guest on the same bridge
-// and VLAN.
+// guestAddresses reports an identity that a guest shares, and a fixed address without a gateway.
 func guestAddresses(r *run) {
-	ofNode := map[netip.Addr]string{}
-	for _, n := range r.spec.Nodes {
-		ofNode[n.Management] = n.Name
-		for _, nic := range n.NICs {
-			ofNode[nic.Address] = n.Name
-		}
-	}
-
-	type place struct {
-		address netip.Addr
-		bridge  string
-		vlan    int
-	}
-	ofGuest := map[place]string{}
+	r.reportSharedIdentities()
 	for i, g := range r.spec.Guests {
 		if g.CloudInit == nil || len(g.Net) == 0 {
 			continue
 		}
-		address, err := netip.ParsePrefix(g.CloudInit.Address)
-		if err != nil { // DHCP
-			continue
-		}
-
-		if !g.CloudInit.Gateway.IsValid() && !r.keepsGateway(g, address) {
+		address, err := netip.ParsePrefix(g.CloudInit.Address) // it fails for DHCP
+		if err == nil && !g.CloudInit.Gateway.IsValid() && !r.keepsGateway(g, address) {
 			r.add(Warning, fmt.Sprintf("spec.guests[%d].cloudInit.address", i), "add gateway:, unless the VM needs no other network",
 				"%s has a fixed address and no gateway: it reaches only %s", guestName(g), address.Masked())
 		}
-
-		here := place{address.Addr(), g.Net[0].Bridge, g.Net[0].VLAN}
-		for _, owner := range []string{ofNode[here.address], ofGuest[here]} {
-			if owner != "" {
-				r.add(Warning, fmt.Sprintf("spec.guests[%d].cloudInit.address", i), "choose a free address",
-					"%s and %s both have the address %s", owner, guestName(g), here.address)
-			}
-		}
-		ofGuest[here] = guestName(g)
 	}
 }
 

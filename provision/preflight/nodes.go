@@ -238,7 +238,7 @@ func vmidFree(r *run) {
 	for i, want := range r.spec.Guests {
 		g, exists := byVMID[want.VMID]
 		// A guest without a real name is not a conflict, because it may be the wanted guest, which is still being created.
-		otherName := g.Name != want.Name && g.ID().IsName(g.Name)
+		otherName := g.Name != want.Name && g.ID().IsName(g.Name) && !want.HasMACOf(r.Facts.VMs[g.VMID].Or(pve.VM{}))
 		if exists && (otherName || g.Kind != pve.KindVM) {
 			fix := "choose another VMID"
 			if g.Kind == pve.KindVM {
@@ -372,7 +372,7 @@ func ramForOSD(r *run) {
 		switch {
 		case memory < least:
 			r.addNode(n.Name, Error, "add memory, or move guests and OSDs to other nodes", "has %d GiB of memory, but %s need at least %d GiB", memory/gib, what, least/gib)
-			r.markAlready(!ofGuests[n.Name].grows && !r.gainsDaemons(n))
+			r.markAlready(ofGuests[n.Name].more <= 0 && !r.gainsDaemons(n))
 		case memory < good:
 			r.addNode(n.Name, Warning, "add memory, or reduce osd_memory_target", "has %d GiB of memory; %d GiB are recommended for %s", memory/gib, good/gib, what)
 		}

@@ -136,7 +136,7 @@ func specTrips() []trip {
 			s.Guests[0].Template.Import = "local:iso/noble.img"
 			s.Guests[0].CloudInit = &spec.CloudInit{}
 		}),
-		on("GuestAddresses", "of a node", Warning, "pve2 and vm:100 (dns) both have the address 10.0.10.12", func(s *spec.Spec) {
+		on("GuestAddresses", "of a node", Error, "pve2 and vm:100 (dns) both have the address 10.0.10.12", func(s *spec.Spec) {
 			s.Guests[0].CloudInit = &spec.CloudInit{Address: "10.0.10.12/24"}
 		}),
 		on("HAGroupOn9", "a group", Info, "a node-affinity rule for the group g", func(s *spec.Spec) { s.HA.Groups = []spec.HAGroup{{Name: "g"}} }),

@@ -2,7 +2,10 @@ package spec
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // HA is the configuration of high availability.
@@ -73,6 +76,16 @@ func (g Guest) BootOrder() string {
 		return ""
 	}
 	return "order=" + strings.Join(buses, ";")
+}
+
+// HasMACOf reports whether the entry has a MAC address of a VM. It then describes that VM, whatever its name is.
+func (g Guest) HasMACOf(vm pve.VM) bool {
+	for _, card := range vm.Cards() {
+		if slices.ContainsFunc(g.Net, func(n Interface) bool { return n.MAC != "" && strings.EqualFold(n.MAC, card.MAC) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // Template is the source for a new VM. Without it, the disks are empty.

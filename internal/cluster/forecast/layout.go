@@ -3,6 +3,7 @@ package forecast
 import (
 	"slices"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
@@ -109,4 +110,34 @@ func expectedUse(l *crush.Layout) map[int]float64 {
 		}
 	}
 	return use
+}
+
+// mostCopiesOn returns how many copies of one placement group the rule of a pool can put on a node. Without a Layout, it assumes the
+// default rule.
+func mostCopiesOn(c *cluster.Ceph, pool, node string) (copies int) {
+	if c.Layout == nil {
+		return min(len(c.UpOSDs(node)), 1)
+	}
+	for _, p := range c.Layout.Pools {
+		if p.Name != pool {
+			continue
+		}
+		for _, part := range p.Parts {
+			osds := 0
+			for _, o := range c.Layout.OSDs {
+				if part.Takes(o) && o.In(crush.HostDomain) == node {
+					osds++
+				}
+			}
+			switch {
+			case part.Domain == crush.OSDDomain:
+				copies += min(osds, part.Copies)
+			case part.Leaf == crush.OSDDomain:
+				copies += min(osds, part.PerDomain)
+			default:
+				copies += min(osds, 1)
+			}
+		}
+	}
+	return copies
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/internal/lookup"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // Prospects is a cluster after the HA manager has started, stopped and moved its guests as a configuration says. Compare the Prospects of
@@ -126,42 +128,6 @@ func (p *Prospects) NextStart(g pve.Guest, node string) Start {
 // Move returns whether a guest can run on a node after a migration from g.Node.
 func (p *Prospects) Move(g pve.Guest, node string) Start { return p.forecaster.startOn(g, node) }
 
-// FailoverOf returns what happens to a guest if its node fails, and whether HA would try to start it. The reasons are only those of the
-// guest itself. They cover each node that the HA manager may choose, because its choice changes with the load.
-func (p *Prospects) FailoverOf(g pve.Guest) (_ Guest, isProtected bool) {
-	if p.failovers == nil {
-		p.failovers = map[string]Guest{}
-		f := newForecaster(withWorkingAgents(p.State))
-		f.triesAllNodes = true
-		for _, n := range p.Nodes {
-			for _, lost := range f.guests([]string{n.Name}) {
-				p.failovers[lost.ID] = lost
-			}
-		}
-	}
-	lost := p.failovers[g.SID()]
-	return lost, lost.HA
-}
-
-// withWorkingAgents returns a state in which each HA agent reports, and no guest is frozen. A configuration outlasts such a fault, which
-// would hide that it takes a failover away.
-func withWorkingAgents(s cluster.State) cluster.State {
-	ha := *s.HA
-	s.HA = &ha
-	ha.LRMs = slices.Clone(ha.LRMs)
-	for i := range ha.LRMs {
-		ha.LRMs[i].Updated = ha.Updated
-	}
-
-	ha.Services = slices.Clone(ha.Services)
-	for i, v := range ha.Services {
-		if v.State == pve.HAServiceFreeze {
-			ha.Services[i].State = pve.HAServiceStarted
-		}
-	}
-	return s
-}
-
 // Overfilled returns the nodes whose guests need more memory than before, and more than the node has free for that.
 func (p *Prospects) Overfilled(before *Prospects) (nodes []string) {
 	had, has := neededMemory(before.Guests), neededMemory(p.Guests)
@@ -174,18 +140,42 @@ func (p *Prospects) Overfilled(before *Prospects) (nodes []string) {
 	return nodes
 }
 
-// NewlyMissingFeatures returns the CPU features that a VM needs and its node lacks, and that it did not need before. It judges only the
-// types x86-64-v2 and up, because /proc/cpuinfo lists all their features.
-func (p *Prospects) NewlyMissingFeatures(g pve.Guest, before *Prospects) []string {
+// NewObstacle returns a reason why a guest cannot start on its node that it did not have before, when it was the guest old.
+func (p *Prospects) NewObstacle(g pve.Guest, before *Prospects, old pve.Guest) (_ Issue, found bool) {
+	if missing := p.newlyMissingFeatures(g, before); missing != nil {
+		return Issue{Code: cluster.CPUMissing, Fix: "choose a CPU type that the nodes support",
+			Text: "the CPU of " + g.Node + " lacks " + human.ShortList(missing)}, true
+	}
+
+	// QEMU maps all memory at the start, also with a balloon, and Linux refuses more than it has.
+	_, existed := before.Failover.Guests[g.VMID]
+	grows := !existed || g.Memory > old.Memory
+	if n, _ := p.Node(g.Node); g.Kind == pve.KindVM && grows && n.Memory > 0 && g.Memory > n.Memory {
+		return Issue{Code: cluster.NotEnoughMemory, Fix: "choose less memory",
+			Text: "it has " + human.Size(g.Memory) + " of memory, and " + n.Name + " has only " + human.Size(n.Memory)}, true
+	}
+
+	had := before.NextStart(old, g.Node).Obstacles
+	return lookup.First(p.NextStart(g, g.Node).Obstacles, func(i Issue) bool {
+		isImage := !existed && i.Code == cluster.FileMissing // Proxmox VE does not create the VM without it
+		return !isImage && !slices.ContainsFunc(had, func(other Issue) bool { return other.Text == i.Text })
+	})
+}
+
+// newlyMissingFeatures returns the CPU features that a VM needs and its node lacks, and that it did not need before. KVM provides some
+// features that /proc/cpuinfo does not list. So except for the types x86-64-v2 and up, only instruction sets count.
+func (p *Prospects) newlyMissingFeatures(g pve.Guest, before *Prospects) (missing []string) {
 	name := p.Failover.Guests[g.VMID].CPUType
 	flags := p.Failover.Nodes[g.Node].CPU.Flags
-	if !strings.HasPrefix(name, "x86-64-v") || flags == nil {
+	if flags == nil {
 		return nil
 	}
 	old := before.Failover.Guests[g.VMID].CPUType
 	needed := slices.Concat(p.Failover.CPUTypes[old].Features, p.Failover.CPUTypes["kvm64"].Features)
-	return featuresNotIn(featuresNotIn(p.Failover.CPUTypes[name].Features, flags), needed)
+	for _, feature := range featuresNotIn(featuresNotIn(p.Failover.CPUTypes[name].Features, flags), needed) {
+		if strings.HasPrefix(name, "x86-64-v") || isInstructionSet(feature) {
+			missing = append(missing, feature)
+		}
+	}
+	return missing
 }
-
-// IsWorseThan reports whether a guest is less likely to start than with the outcome old. An unknown outcome is not worse than any.
-func (o Outcome) IsWorseThan(old Outcome) bool { return o != OutcomeUnknown && worse(o, old) != old }

@@ -47,14 +47,14 @@ func TestAGuestWithALocalDiskIsNotPutUnderHA(t *testing.T) {
 	w.Fake.Advance(time.Minute)
 
 	w.Spec = busyFile(t, "  guests:\n", "  guests:\n    - {vmid: 203, name: old, node: pve2, ha: {state: started}}\n")
-	refused(t, w, applyYes(""), "cannot create HA resource vm:203 (old)", "--accept failover")
+	refusedFor(t, w, "", "HAFailoverImpossible", "cannot create HA resource vm:203 (old)", "--accept failover")
 
 	w.Spec = busyFile(t, "  backup:", "  containers: [{vmid: 202, ha: {state: started}}]\n  backup:")
-	refused(t, w, applyYes(""), "cannot create HA resource ct:202 (wiki)", "ct:202 (wiki) gets no failover", "its local disk")
+	refusedFor(t, w, "", "HAFailoverImpossible", "cannot create HA resource ct:202 (wiki)", "ct:202 (wiki) gets no failover", "its local disk")
 	expect(t, w, planWith("--accept failover"), operation.ExitOK)
 
 	var run command = applyYes("")
-	advice.Follow(t, "HA would move guests to nodes without their disks", attempt(t, w, &run), func(advice.Reason) {
+	advice.Follow(t, "give them a restricted group", attempt(t, w, &run), func(advice.Reason) {
 		w.Spec = busyFile(t, "groups: [", "groups: [{name: own, nodes: {pve2: 1}, restricted: true}, ",
 			"  backup:", "  containers: [{vmid: 202, ha: {state: started, group: own}}]\n  backup:")
 	})

@@ -6,24 +6,25 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
 func TestAJobThatCouldNoLongerBackUpAGuestIsRefused(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, `schedule: "02:00"`, `schedule: "2020-01-01"`)
-	refused(t, w, applyYes(""), "vm:200 (mail) is no longer backed up to nas by job nightly, because its schedule has no next run")
+	refusedFor(t, w, "", "BackupsWouldEnd", "vm:200 (mail) is no longer backed up to nas by job nightly, because its schedule has no next run")
 
 	const fails = "vm:100 (db) is no longer backed up to nas by job nightly, because the mode stop fails for a guest that HA keeps started"
 	stopMode := []string{"all: true", "all: true, mode: stop"}
 	w.Spec = busyFile(t, stopMode...)
-	refused(t, w, applyYes(""), fails, "it ends the backups of 1 guest;", "ct:201 (dns) is shut down for each backup of job nightly")
+	refusedFor(t, w, "", "BackupsWouldEnd", fails, "ct:201 (dns) is shut down for each backup of job nightly")
 
 	w.Spec = busyFile(t, append(stopMode, "state: started", "state: stopped")...)
 	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
 	w.Fake.Advance(time.Minute)
 	w.Spec = busyFile(t, stopMode...)
-	refused(t, w, applyYes(""), "cannot change HA resource vm:100", fails)
+	refusedFor(t, w, "", "BackupsWouldEnd", "cannot change HA resource vm:100", fails)
 }
 
 func TestAFurtherNodeForTheStorageOfBackupsNeedsNoFlag(t *testing.T) {
@@ -33,7 +34,7 @@ func TestAFurtherNodeForTheStorageOfBackupsNeedsNoFlag(t *testing.T) {
 
 	// The storage is shared, so it can have backups from the time when the guest was on another node.
 	w.Fake.AddBackups("nas", 200, 5)
-	refused(t, w, applyYes(""), "vm:200 (mail) loses 3 backups on nas")
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "vm:200 (mail) loses 3 backups on nas")
 }
 
 func TestAShorterRetentionIsRefusedAlsoIfTheBackupsCannotBeListed(t *testing.T) {
@@ -48,7 +49,7 @@ func TestAShorterRetentionIsRefusedAlsoIfTheBackupsCannotBeListed(t *testing.T) 
 
 func TestANewJobNeedsAnIDThatProxmoxVEAccepts(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
-	for _, id := range []string{"n", "2am"} {
+	for _, id := range []string{"n", "2am", strings.Repeat("n", 51)} {
 		w.Spec = busyFile(t, "id: nightly", "id: "+id)
 		refused(t, w, applyYes(""), "cannot create backup job "+id, "begin with a letter")
 	}
@@ -60,9 +61,17 @@ func TestAJobDoesNotTakeOverOldBackupsWithoutAFlag(t *testing.T) {
 	w.Spec = busyFile(t, "all: true}", job+`, exclude: [100]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 14}}`)
 	expect(t, w, showPlan, operation.ExitOK, "1 to create")
 
-	w.Fake.AddBackups("nas", 100, 2)
-	refused(t, w, applyYes(""), "vm:100 (db) has 2 backups on nas that no job prunes, and job noon deletes them in time, with keep-last=14",
+	w.Fake.AddBackups("nas", 100, 1)
+	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) has 1 backup on nas that no job prunes", "nas:backup/vzdump-qemu-100-")
+
+	w.Fake.Advance(time.Minute)
+	w.Fake.AddBackups("nas", 100, 3)
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "vm:100 (db) has 4 backups on nas that no job prunes, and job noon deletes them in time, with keep-last=14",
 		"--accept backups-deleted")
+	w.Fake.FillStorage("local", 1<<40, 0, 0)
+	w.Fake.Advance(time.Minute)
+	run := planWith("")
+	advice.Follow(t, "the job would take over these backups", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Backup.Jobs[1].Storage = "local" })
 
 	w.Spec = busyFile(t, "all: true}", job+`, exclude: [100]}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
 	expect(t, w, showPlan, operation.ExitOK, "1 to create")

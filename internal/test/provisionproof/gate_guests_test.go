@@ -58,7 +58,7 @@ func TestHADoesNotMoveARunningVMToACPUThatLacksItsInstructions(t *testing.T) {
 	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) moves from pve1 to pve3")
 
 	w.Spec = busyFile(t, append(hostCPU, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")...)
-	refused(t, w, applyYes(""), "vm:100 (db) has the CPU type host, and can crash on pve2, whose CPU has no avx2")
+	refusedFor(t, w, "", "OtherCPU", "vm:100 (db) has the CPU type host, and can crash on pve2, whose CPU has no avx2")
 	var run command = applyYes("")
 	advice.Follow(t, "has the CPU type host, and can crash on", attempt(t, w, &run), func(r advice.Reason) { run = applyYes("--accept " + r.Accept()[0]) })
 }
@@ -87,7 +87,7 @@ func TestRacksThatOnlyChangeInTheWrongOrderGetAdviceThatWorks(t *testing.T) {
 	}
 
 	racks("b", "a")
-	refused(t, w, applyYes(""), "pve1: cannot change the rack from a to b", "move single nodes with --nodes, if necessary first into a rack with a new name")
+	refusedFor(t, w, "", "NoPlaceForCopies", "pve1: cannot change the rack from a to b", "move single nodes with --nodes, if necessary first into a rack with a new name")
 	racks("spare", "a")
 	expect(t, w, applyYes("--nodes pve1"), operation.ExitOK)
 	w.Fake.Advance(10 * time.Minute)

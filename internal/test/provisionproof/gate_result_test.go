@@ -25,9 +25,9 @@ func TestAMoreFrequentJobDoesNotDeleteItsHistory(t *testing.T) {
 
 	const shorter = "vm:100 (db) keeps fewer backups on nas: 14 over 13 hours instead of 14 over 13 days"
 	w.Spec = busyFile(t, last14(`"02:00"`, "hourly")...)
-	refused(t, w, applyYes(""), "cannot change backup job nightly", shorter, "--accept backups-deleted")
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "cannot change backup job nightly", shorter, "--accept backups-deleted")
 	w.Spec = busyFile(t, last14("all: true}", "all: true}, {id: often, schedule: hourly, storage: nas, vmids: [100]}")...)
-	refused(t, w, applyYes(""), "cannot create backup job often", shorter)
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "cannot create backup job often", shorter)
 
 	w.Spec = busyFile(t, last14("all: true}", "all: true}, {id: extra, schedule: sun 03:00, storage: nas, vmids: [100]}")...)
 	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) keeps fewer backups on nas: 14 over 11 days instead of 14 over 13 days")
@@ -42,14 +42,14 @@ func TestTheDefaultRetentionOfANodeCounts(t *testing.T) {
 	w.Fake.AddBackups("nas", 100, 10)
 	w.Fake.SetFile(1, "/etc/vzdump.conf", "#prune-backups: keep-all=1\nprune-backups: keep-last=2\n")
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100]}`)
-	refused(t, w, applyYes(""), "vm:100 (db) loses 9 backups on nas at the next run of job noon, with keep-last=2")
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "vm:100 (db) loses 9 backups on nas at the next run of job noon, with keep-last=2")
 }
 
 func TestANewJobThatCanNeverSaveItsGuestIsRefused(t *testing.T) {
 	w := busyWorld(t, pvesim.V93, "all: true", "all: true, exclude: [100]")
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: cold, schedule: "12:00", storage: nas, vmids: [100], mode: stop}`)
 	w.Spec.Spec.Backup.Jobs[0].Exclude = []int{100}
-	refused(t, w, applyYes(""), "vm:100 (db) is not backed up by job cold, because the mode stop fails", "--accept no-backup")
+	refusedFor(t, w, "", "BackupsWouldEnd", "vm:100 (db) is not backed up by job cold, because the mode stop fails", "--accept no-backup")
 	var run command = applyYes("")
 	advice.Follow(t, "the job would make no backup of these guests", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Backup.Jobs[1].Mode = "snapshot" })
 }
@@ -58,11 +58,11 @@ func TestAMoveDoesNotEndTheBackupsOfAGuest(t *testing.T) {
 	w := busyWorld(t, pvesim.V93, "all: true", "vmids: [100], node: pve1, prune: {last: 14}")
 	w.Fake.AddBackups("nas", 100, 14)
 	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve1, prune: {last: 14}", "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
-	refused(t, w, applyYes(""), "cannot change HA rule web", "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve2")
+	refusedFor(t, w, "", "BackupsWouldEnd", "cannot change HA rule web", "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve2")
 
 	// Each of the two changes alone ends the backups, but their result does not.
 	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve2, prune: {last: 14}", "pve1: 2, pve2: 1", "pve1: 1, pve2: 2")
-	refused(t, w, applyYes("--target ha"), "--accept no-backup")
+	refusedFor(t, w, "--target ha", "BackupsWouldEnd", "--accept no-backup")
 	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
 }
 
@@ -73,7 +73,7 @@ func TestTheBackupsOnEachNodeThatHACanChooseCount(t *testing.T) {
 	}
 	w := busyWorld(t, pvesim.V93, jobs...)
 	w.Spec = busyFile(t, append(jobs, "pve1: 2, pve2: 1, pve3: 1", "pve1: 1, pve2: 2, pve3: 2")...)
-	refused(t, w, applyYes(""), "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve3", "--accept no-backup")
+	refusedFor(t, w, "", "BackupsWouldEnd", "vm:100 (db) is no longer backed up to nas by job nightly, after its move to pve3", "--accept no-backup")
 }
 
 func TestAGuestMovesToANodeThatGetsItsStorageInTheSameRun(t *testing.T) {
@@ -104,15 +104,16 @@ func TestAnEditDoesNotStrandAGuest(t *testing.T) {
 	w.Fake.Advance(time.Minute)
 
 	const newVM = "  guests:\n    - {vmid: 101, name: web, node: pve2, memory: 24576, ha: {state: started}}\n"
-	for _, tt := range []struct{ old, edit, says, accept string }{
-		{"memory: 2048", "memory: 2048, cpu: {cores: 12, sockets: 2}", "vm:100 (db) cannot start again: it has 24 virtual CPUs", "CPUMissing,failover"},
-		{"memory: 2048", "memory: 2048, cpu: {type: x86-64-v4}", "vm:100 (db) cannot start again: the CPU of pve1 lacks avx512", "CPUMissing"},
-		{"memory: 2048", "memory: 24576", "vm:100 (db) loses its failover: if pve1 fails, it may not start", "memory"},
-		{"size: 8G", "size: 80T", "a disk cannot shrink again", "StorageFull"},
-		{"  guests:\n", newVM, "cannot create HA resource vm:101 (web): pve2 has too little free memory for vm:101 (web)", "memory"},
+	for _, tt := range []struct{ old, edit, code, says, accept string }{
+		{"memory: 2048", "memory: 2048, cpu: {cores: 12, sockets: 2}", "CPUMissing", "vm:100 (db) cannot start again: it has 24 virtual CPUs", "CPUMissing,failover"},
+		{"memory: 2048", "memory: 2048, cpu: {type: x86-64-v4}", "CPUMissing", "vm:100 (db) cannot start again: the CPU of pve1 lacks avx512", "CPUMissing"},
+		{"memory: 2048", "memory: 24576", "NotEnoughMemory", "vm:100 (db) loses its failover: if pve1 fails, it may not start", "memory"},
+		{"memory: 2048", "memory: 2048, cpu: {type: Skylake-Server}", "CPUMissing", "vm:100 (db) cannot start again: the CPU of pve1 lacks adx", "CPUMissing"},
+		{"size: 8G", "size: 80T", "StorageFull", "cannot change the size of disk scsi0", "StorageFull"},
+		{"  guests:\n", newVM, "NotEnoughMemory", "cannot create HA resource vm:101 (web): pve2 has too little free memory for vm:101 (web)", "memory"},
 	} {
 		w.Spec = busyFile(t, tt.old, tt.edit)
-		refused(t, w, applyYes(""), tt.says)
+		refusedFor(t, w, "", tt.code, tt.says)
 		expect(t, w, planWith("--accept "+tt.accept), operation.ExitOK)
 	}
 
@@ -121,12 +122,12 @@ func TestAnEditDoesNotStrandAGuest(t *testing.T) {
 	advice.Follow(t, "the other nodes would lack the memory for a failover", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Guests[0].Memory = 4096 })
 
 	w.Spec = busyFile(t, "size: 8G}", "size: 8G}, {bus: scsi1, storage: local-lvm, size: 4G}")
-	advice.Follow(t, "HA guests would lose their failover", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Guests[0].Disks[1].Storage = "vms" })
+	advice.Follow(t, "HA would move guests to where they cannot start", attempt(t, w, &run), func(advice.Reason) { w.Spec.Spec.Guests[0].Disks[1].Storage = "vms" })
 
 	w.Spec = busyFile(t, "memory: 2048", "memory: 4096, cpu: {cores: 2, type: x86-64-v3}")
 	expect(t, w, showPlan, operation.ExitOK)
 	w.Spec = busyFile(t, "state: started", "state: ignored")
-	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) has no failover any more")
+	expect(t, w, showPlan, operation.ExitOK, "vm:100 (db) loses its failover: if pve1 fails, it stays off: it is not under HA")
 	w.Spec = busyFile(t, "nodes: {pve1: 2, pve2: 1, pve3: 1}", "nodes: {pve1: 2}, restricted: true")
 	expect(t, w, planWith("--prune"), operation.ExitOK, "vm:100 (db) loses its failover")
 }
@@ -138,7 +139,7 @@ func TestAStoppedHAAgentDoesNotHideTheLossOfAFailover(t *testing.T) {
 		w.Fake.Advance(4 * time.Minute)
 
 		w.Spec = busyFile(t, "size: 8G}", "size: 8G}, {bus: scsi1, storage: local-lvm, size: 4G}")
-		refused(t, w, applyYes(""), "vm:100 (db) loses its failover")
+		refusedFor(t, w, "", "HAFailoverImpossible", "vm:100 (db) loses its failover")
 	}
 }
 
@@ -187,11 +188,11 @@ func TestHardDisksGetNoDataOfAPoolOnSSDs(t *testing.T) {
 	w.Fake.FillCeph(0.02)
 	disks := []string{"01}]}", "01}, {dev: /dev/sde}]}"}
 	w.Spec = busyFile(t, disks...)
-	refused(t, w, applyYes(""), "Ceph would move data of pool vms from the device class ssd to hdd; first give the pool deviceClass: ssd",
+	refusedFor(t, w, "", "OtherDeviceClass", "Ceph would move data of pool vms from the device class ssd to hdd; first give the pool deviceClass: ssd",
 		"vm:100 (db) gets a part of its disks in pool vms on the device class hdd")
 
 	w.Spec = busyFile(t, append(disks, "pools: [", "pools: [{name: fast, pgNum: 16, deviceClass: ssd}, ", "minSize: 2", "minSize: 2, deviceClass: ssd")...)
-	refused(t, w, applyYes("--target ceph-osds"), "--accept OtherDeviceClass")
+	refusedFor(t, w, "--target ceph-osds", "OtherDeviceClass", "--accept OtherDeviceClass")
 	expect(t, w, planWith("--target ceph-pools"), operation.ExitOK, "change crush_rule of pool vms")
 	start(t.Context(), t, w, applyYes(""), func(what string, _ bool) error {
 		if classes := w.Fake.PoolClasses()["vms"]; !slices.Equal(classes, []string{"ssd"}) {
@@ -212,7 +213,7 @@ func TestAPartitionHasTheDeviceClassOfItsDisk(t *testing.T) {
 	w.Fake.FillCeph(0.02)
 
 	w.Spec = busyFile(t, "01}]}", "01}, {dev: /dev/sdf2}]}")
-	refused(t, w, applyYes(""), "from the device class ssd to hdd")
+	refusedFor(t, w, "", "OtherDeviceClass")
 	w.Spec = busyFile(t, "01}]}", "01}, {dev: /dev/sde2}]}")
 	expect(t, w, applyYes(""), operation.ExitOK, "create an OSD on the partition /dev/sde2")
 }
@@ -224,7 +225,7 @@ func TestABackupServerGetsThePasswordOfItsNewUser(t *testing.T) {
 	w := busyWorld(t, pvesim.V93, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: a")...)
 
 	w.Spec = busyFile(t, pbs("username: old@pbs, password: {env: PVE_ROOT_PASSWORD}, namespace: b")...)
-	refused(t, w, applyYes(""), "vm:100 (db) is no longer backed up to nas (namespace a), but to nas (namespace b)",
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "vm:100 (db) is no longer backed up to nas (namespace a), but to nas (namespace b)",
 		"vm:100 (db) can lose backups that are on nas (namespace b) already", "--accept backups-deleted")
 	run := planWith("")
 	advice.Follow(t, "jobs prune the other namespace", attempt(t, w, &run), func(advice.Reason) {

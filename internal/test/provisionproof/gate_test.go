@@ -1,8 +1,11 @@
 package provisionproof
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
+	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
@@ -70,6 +74,33 @@ func applyYes(flags string) func(context.Context, *provision.Session) (int, erro
 	}
 }
 
+// refusedFor runs `apply --yes` with flags. The gate must refuse it with each of some codes, which are separated by blanks.
+func refusedFor(t *testing.T, w *World, flags, codes string, says ...string) outcome {
+	t.Helper()
+	var log bytes.Buffer
+	writes := len(w.Writes())
+	o := expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
+		s.Log = slog.New(slog.NewJSONHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		return applyYes(flags)(ctx, s)
+	}, operation.ExitError, says...)
+	if wrote := w.Writes()[writes:]; len(wrote) > 0 {
+		t.Errorf("the command was refused, but sent %v", wrote)
+	}
+
+	var got []string
+	for line := range bytes.Lines(log.Bytes()) {
+		var record struct{ Refusal []string }
+		must(t, json.Unmarshal(line, &record))
+		got = append(got, record.Refusal...)
+	}
+	for code := range strings.FieldsSeq(codes) {
+		if !slices.Contains(got, code) {
+			t.Errorf("refused for %v, want %s:\n%s", got, code, o.said)
+		}
+	}
+	return o
+}
+
 func setFlags(s *provision.Session, flags string) {
 	value := func(name string) []string {
 		if m := regexp.MustCompile(name + ` (\S+)`).FindStringSubmatch(flags); m != nil {
@@ -103,13 +134,13 @@ func TestAPoolGetsARuleOnlyIfCephHasItsRacks(t *testing.T) {
 	w.Fake.WatchOutages()
 	w.Spec = busyFile(t, inRacks()...)
 	const hangs = "vm:200 (mail) can hang, because it has a disk in pool vms"
-	refused(t, w, applyYes("--target ceph-pools"), "pool vms would need 3 racks with OSDs, but Ceph would have 0", hangs)
-	refused(t, w, applyYes("--nodes pve1"), "but Ceph would have 1", "it relies on step ceph-racks")
-	refused(t, w, applyYes("--nodes pve1 --accept partial"), "but Ceph would have 1")
+	refusedFor(t, w, "--target ceph-pools", "NoPlaceForCopies", hangs)
+	refusedFor(t, w, "--nodes pve1", "NoPlaceForCopies", "it relies on step ceph-racks")
+	refusedFor(t, w, "--nodes pve1 --accept partial", "NoPlaceForCopies")
 	expect(t, w, applyYes(""), operation.ExitOK, "4 to change")
 
 	w.Spec = busyFile(t, slices.Replace(inRacks(), 5, 6, "name: pve3, rack: a,")...)
-	refused(t, w, applyYes(""), "pve3: cannot change the rack from c to a: pool vms would need 3 racks with OSDs, but Ceph would have 2")
+	refusedFor(t, w, "", "NoPlaceForCopies", "pve3: cannot change the rack from c to a: pool vms would need 3 racks with OSDs, but Ceph would have 2")
 	wantNoOutage(t, w)
 }
 
@@ -121,7 +152,7 @@ func TestAnUnchangedFileDoesNotUndoALowerMinSize(t *testing.T) {
 	w.Fake.Advance(2 * time.Minute)
 
 	for _, flags := range []string{"", "--target ceph-pools", "--nodes pve1", "--target ceph-pools --accept OSD_DOWN,PG_DEGRADED,recovery"} {
-		refused(t, w, applyYes(flags), "fewer than 2 copies would become inactive", "write minSize: 1 in the file", "vm:100 (db) can hang")
+		refusedFor(t, w, flags, "PGsWouldGoOffline", "write minSize: 1 in the file", "vm:100 (db) can hang")
 	}
 	w.Spec = busyFile(t, "minSize: 2", "minSize: 1")
 	expect(t, w, showPlan, operation.ExitOK, "Nothing to change")
@@ -136,7 +167,7 @@ func TestAPoolWithDataIsInUseWithoutAGuest(t *testing.T) {
 	w.Fake.Advance(2 * time.Minute)
 
 	w.Spec = busyFile(t, "state: started", "state: stopped", "pgNum: 64", "pgNum: 128, autoscale: off")
-	refused(t, w, applyYes(""), "cannot change pg_num of pool vms", "--accept OSD_DOWN,PG_DEGRADED,recovery")
+	refusedFor(t, w, "", "CephNotHealthy", "cannot change pg_num of pool vms", "--accept OSD_DOWN,PG_DEGRADED,recovery")
 	expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		setFlags(s, "--accept OSD_DOWN,PG_DEGRADED,recovery")
 		return s.Plan(ctx, "", false)
@@ -147,11 +178,11 @@ func TestAFurtherCopyNeedsRoomAndComesBeforeAHigherMinSize(t *testing.T) {
 	w := busyWorld(t, pvesim.V93, "size: 3", "size: 2")
 	w.Fake.FillCeph(0.7)
 	w.Spec = busyFile(t)
-	refused(t, w, applyYes(""), "an OSD would be 104 % full", "--accept OSDsWouldBeFull")
+	refusedFor(t, w, "", "OSDsWouldBeFull", "an OSD would be 104 % full", "--accept OSDsWouldBeFull")
 
 	w.Fake.FillCeph(0.3)
 	w.Spec = busyFile(t, "minSize: 2", "minSize: 3")
-	refused(t, w, applyYes(""), "the pool has only 2 copies", "first apply the new size with minSize: 2")
+	refusedFor(t, w, "", "TooFewCopies", "first apply the new size with minSize: 2")
 	w.Spec = busyFile(t)
 	expect(t, w, applyYes(""), operation.ExitOK)
 }
@@ -159,14 +190,14 @@ func TestAFurtherCopyNeedsRoomAndComesBeforeAHigherMinSize(t *testing.T) {
 func TestAStorageIsNotTakenFromItsGuests(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "content: [images, rootdir]", "content: [images], nodes: [pve1, pve2]")
-	refused(t, w, applyYes("--prune"), "vm:200 (mail) cannot start again: storage vms (scsi0) is not enabled on pve3",
+	refusedFor(t, w, "--prune", "StorageMissing", "vm:200 (mail) cannot start again: storage vms (scsi0) is not enabled on pve3",
 		"ct:201 (dns) cannot start again: storage vms (rootfs) does not allow the content type rootdir")
 
 	w.Spec = busyFile(t, "content: [backup]", "content: [backup], nodes: [pve1, pve2]")
-	refused(t, w, applyYes("--prune"), "vm:200 (mail) is no longer backed up to nas")
+	refusedFor(t, w, "--prune", "BackupsWouldEnd", "vm:200 (mail) is no longer backed up to nas")
 
 	w.Spec = busyFile(t, "content: [images, rootdir]", "content: [images, rootdir], nodes: [pve1, pve3]")
-	refused(t, w, applyYes("--prune"), "vm:100 (db) loses its failover: if pve1 fails, it may not start: storage vms (scsi0) is not enabled on pve2")
+	refusedFor(t, w, "--prune", "HAFailoverImpossible", "vm:100 (db) loses its failover: if pve1 fails, it may not start: storage vms (scsi0) is not enabled on pve2")
 	expect(t, w, applyYes("--prune --target storages --accept failover"), operation.ExitOK, "1 change made")
 }
 
@@ -209,7 +240,7 @@ func TestThePlanNamesTheGuestsThatHAMovesStopsOrStarts(t *testing.T) {
 func TestHADoesNotMoveAGuestToANodeWithoutItsStorage(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "pve1: 2, pve2: 1", "pve1: 1, pve2: 2", "content: [images, rootdir]", "content: [images, rootdir], nodes: [pve1, pve3]")
-	refused(t, w, applyYes("--prune"), "vm:100 (db) could not run on pve2: storage vms (scsi0) is not enabled on pve2")
+	refusedFor(t, w, "--prune", "StorageMissing", "vm:100 (db) cannot start on pve2: storage vms (scsi0) is not enabled on pve2")
 }
 
 func TestYesAloneLosesNoBackup(t *testing.T) {
@@ -223,13 +254,13 @@ func TestYesAloneLosesNoBackup(t *testing.T) {
 	if n := strings.Count(said, "nas:backup/vzdump-qemu-100-"); n != 4 {
 		t.Errorf("the plan names %d backups:\n%s", n, said)
 	}
-	refused(t, w, applyYes("--target backup-jobs --accept no-backup"), "--accept backups-deleted")
+	refusedFor(t, w, "--target backup-jobs --accept no-backup", "BackupsWouldBeDeleted", "--accept backups-deleted")
 
 	w.Spec = busyFile(t, "content: [backup]", "content: [backup], prune: {last: 3}")
-	refused(t, w, applyYes(""), "vm:100 (db) loses 8 backups on nas", "vm:200 (mail) keeps fewer backups on nas: 3 over 2 days instead of all")
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "vm:100 (db) loses 8 backups on nas", "vm:200 (mail) keeps fewer backups on nas: 3 over 2 days instead of all")
 
 	w.Spec = busyFile(t, "all: true}", `all: true}, {id: noon, schedule: "12:00", storage: nas, vmids: [100], prune: {last: 2}}`)
-	refused(t, w, applyYes(""), "cannot create backup job noon", "loses 9 backups")
+	refusedFor(t, w, "", "BackupsWouldBeDeleted", "cannot create backup job noon", "loses 9 backups")
 
 	w.Spec = busyFile(t, "all: true}", `vmids: [100]}, {id: rest, schedule: "03:00", storage: nas, all: true, exclude: [100]}`)
 	expect(t, w, applyYes(""), operation.ExitOK, "2 changes made")
@@ -303,10 +334,12 @@ func TestAFailedReadLetsNoHarmfulChangePass(t *testing.T) {
 func TestACardGetsOnlyABridgeThatItsNodeHas(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
 	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]")
-	refused(t, w, applyYes(""), "pve1 has no such active bridge", "vm:100 (db) cannot start again: the bridge vmbr1 (net0) does not exist on pve1")
+	refusedFor(t, w, "", "BridgeMissing", "vm:100 (db) cannot start again: the bridge vmbr1 (net0) does not exist on pve1")
 
 	w.Spec = busyFile(t, "net: [{bridge: vmbr0}]", "net: [{bridge: vmbr1}]", "osds: [", "bridges: {vmbr1: {}}, osds: [")
-	refused(t, w, applyYes("--target guests"), "pve1 has no such active bridge")
+	refusedFor(t, w, "--target guests", "BridgeMissing")
+	run := planWith("--target guests")
+	advice.Follow(t, "has no such active bridge", attempt(t, w, &run), func(advice.Reason) { run = planWith("") })
 	expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) can lose its connections, because net0 changes at once")
 }
 
@@ -329,7 +362,7 @@ func TestANodeIsNotCutOffWhileCephNeedsIt(t *testing.T) {
 	if changedSecond || o.code != operation.ExitPartial || !strings.Contains(o.said, "Ceph cannot lose the OSDs of pve2") {
 		t.Errorf("pve2 was changed: %t; exit code %d:\n%s", changedSecond, o.code, o.said)
 	}
-	refused(t, w, applyYes("--target network --nodes pve2"), "Ceph cannot lose the OSDs of pve2", "--accept PGsWouldGoOffline")
+	refusedFor(t, w, "--target network --nodes pve2", "PGsWouldGoOffline", "--accept PGsWouldGoOffline")
 }
 
 func TestTheNetworkOfANodeInMaintenanceChangesWithoutAFlag(t *testing.T) {

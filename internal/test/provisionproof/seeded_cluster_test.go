@@ -71,23 +71,26 @@ func (f seededFile) text(nodes int) string {
 // A seededShape is a cluster in use.
 type seededShape struct {
 	Version   pvesim.Version
-	Nodes     int
+	Nodes     int  // with 2, the guests are on a NAS, and those of pve3 on pve2
 	Links     int  // of corosync
 	HA        bool // for vm:100 of the file on pve1, and for vm:200 on pve3
 	Container bool // ct:201 runs on pve1, under HA if the cluster has that
 	Tagged    bool // vm:202 runs on pve2 in VLAN 30
 	VLANAware bool
+	Devices   bool // vm:100 has a PCI device of pve1, and ct:201 a bind mount
+	VCPUs     bool // vm:100 has the option vcpus: 3
 }
 
 func drawSeededShape(r *rand.Rand) seededShape {
 	return seededShape{
 		Version:   []pvesim.Version{pvesim.V93, pvesim.V93, pvesim.V84}[r.IntN(3)],
-		Nodes:     []int{3, 3, 4}[r.IntN(3)],
+		Nodes:     []int{2, 3, 3, 3, 4}[r.IntN(5)],
 		Links:     1 + r.IntN(2),
 		HA:        r.IntN(4) > 0,
 		Container: r.IntN(3) > 0,
 		Tagged:    r.IntN(2) > 0,
 		VLANAware: r.IntN(4) == 0,
+		Devices:   r.IntN(6) == 0,
 	}
 }
 
@@ -102,6 +105,12 @@ func (s seededShape) file() seededFile {
 	}
 	if !s.HA {
 		f, _ = f.with("  ha: {groups: [{name: web, nodes: {pve1: 2, pve2: 1, pve3: 1}}]}\n", "", ", ha: {state: started, group: web}", "")
+	}
+	if s.Nodes == 2 {
+		f, _ = f.with(", ceph: public+cluster", "", ", osds: [{dev: /dev/sdb, deviceClass: ssd}]", "",
+			"  ceph: {release: squid, pools: [{name: vms, pgNum: 32, size: 3, minSize: 2}]}\n", "",
+			"type: rbd, pool: vms", "type: nfs, server: 10.0.10.55, export: /vms")
+		f, _ = f.with(", pve3: 1", "")
 	}
 	if s.VLANAware {
 		f, _ = f.with("bridges: {}", "bridges: {vmbr0: {vlanAware: true}}")
@@ -129,7 +138,7 @@ func (s seededShape) build(t *testing.T, f seededFile) *World {
 	w.Spec = f.parse(t, s.Nodes)
 	apply(t, w)
 
-	guests := map[string]pvesim.Guest{"virtio,bridge=vmbr0": {VMID: 200, Node: 3, Name: "mail"}}
+	guests := map[string]pvesim.Guest{"virtio,bridge=vmbr0": {VMID: 200, Node: min(s.Nodes, 3), Name: "mail"}}
 	if s.Container {
 		guests["name=eth0,bridge=vmbr0"] = pvesim.Guest{VMID: 201, Node: 1, Name: "dns", Container: true}
 	}
@@ -145,6 +154,16 @@ func (s seededShape) build(t *testing.T, f seededFile) *World {
 		w.Fake.AddBackups("nas", g.VMID, 20)
 	}
 	w.Fake.AddBackups("nas", 100, 20)
+	w.Fake.SetConfig(200, "ipconfig0", "ip=10.0.10.80/24")
+	if s.VCPUs {
+		w.Fake.SetConfig(100, "vcpus", "3")
+	}
+	if s.Devices {
+		addPCIDevice(w, 100)
+	}
+	if s.Devices && s.Container {
+		addBindMount(w, 201)
+	}
 	w.Fake.StartGuest(100)
 
 	if s.HA {
@@ -157,7 +176,28 @@ func (s seededShape) build(t *testing.T, f seededFile) *World {
 	default:
 		byHand(t, w, "POST /cluster/ha/resources sid=ct:201", "PUT /cluster/ha/rules/web type=node-affinity resources=vm:100,ct:201")
 	}
-	w.Fake.FillCeph(0.2)
+	if s.Nodes > 2 {
+		w.Fake.FillCeph(0.2)
+	}
+	w.Fake.FillStorage("local", seededRootDisk, 0, 0)
 	w.Fake.Advance(time.Minute)
 	return w
+}
+
+// seededRootDisk is the size of the storage local.
+const seededRootDisk = 100 << 30
+
+const seededKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
+
+// addPCIDevice gives a VM a device that only pve1 has.
+func addPCIDevice(w *World, vmid int) {
+	w.Fake.SetFile(1, "/sys/bus/pci/devices/0000:01:00.0/vendor", "0x10de")
+	w.Fake.SetFile(1, "/sys/bus/pci/devices/0000:01:00.0/device", "0x1eb8")
+	w.Fake.SetConfig(vmid, "hostpci0", "0000:01:00.0")
+}
+
+// addBindMount gives a container a directory that only pve1 has.
+func addBindMount(w *World, vmid int) {
+	w.Fake.SetFile(1, "/srv/media/film", "")
+	w.Fake.SetConfig(vmid, "mp0", "/srv/media,mp=/media")
 }

@@ -3,6 +3,7 @@ package provisionproof
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,7 +20,8 @@ type seededEdit struct {
 	to       []string // replacements in the file that is applied
 	prunes   bool     // it has no effect without --prune
 	addsNode bool
-	harmless bool // a healthy cluster must take it without a flag
+	harmless bool               // a healthy cluster must take it without a flag
+	shape    func(*seededShape) // sets what the edit needs of the cluster; it can be nil
 }
 
 func seededEdits() []seededEdit {
@@ -52,6 +54,14 @@ func seededEdits() []seededEdit {
 	}
 	pbs := storage("id: pbs, type: pbs, server: 10.0.10.60, datastore: main, namespace: one, username: one(at)pbs, password: {env: PBS_PASSWORD}, " +
 		"fingerprint: " + strings.Repeat("AA:", 31) + "AA")
+	withMAC := `net: [{bridge: vmbr0, mac: "BC:24:11:00:01:00"}]`
+	withAddress := func(address string) []string {
+		return newVM("disks: [{bus: scsi0, storage: vms, size: 8G}], " + card + ", cloudInit: {address: " + address + "/24, sshKeys: [" + seededKey + "]}")
+	}
+	firstHA := to(card+"}", card+", ha: {state: started}}")
+	twoOSDs := to(osd, osd+", {dev: /dev/sdc, deviceClass: ssd}")
+	byOSD := to(pool, pool+", failureDomain: osd")
+	withDevices := func(s *seededShape) { s.Devices, s.Container, s.HA = true, true, false }
 	preferPVE2 := to(group, "nodes: {pve1: 1, pve2: 2, pve3: 1}")
 
 	return []seededEdit{
@@ -91,6 +101,9 @@ func seededEdits() []seededEdit {
 		{name: "a rule for the racks", step: "ceph-pools", from: to(host, host+" rack: r@,"), to: to(pool, byRack)},
 		{name: "racks", step: "ceph-racks", to: to(host, host+" rack: r@,")},
 		{name: "new OSDs, and a rule for their class", step: "ceph-pools", to: to(osd, osd+", {dev: /dev/sdc, deviceClass: fast}", pool, pool+", deviceClass: fast")},
+		{name: "a copy on each OSD", step: "ceph-pools", to: byOSD},
+		{name: "a copy on each OSD, with two on a node", step: "ceph-pools", from: twoOSDs, to: byOSD},
+		{name: "second OSDs under a rule for OSDs", step: "ceph-osds", from: byOSD, to: twoOSDs},
 		{name: "minSize 3", step: "ceph-pools", to: to(pool, "minSize: 3")},
 		{name: "a third copy", step: "ceph-pools", from: to("size: 3", "size: 2"), to: to("size: 2", "size: 3")},
 		{name: "more PGs", step: "ceph-pools", to: to("pgNum: 32", "pgNum: 64")},
@@ -132,6 +145,9 @@ func seededEdits() []seededEdit {
 			to: to("last: 14", "last: 15, hourly: 1, weekly: 8, monthly: 12, yearly: 1"), harmless: true},
 		{name: "a job for all guests", step: "backup-jobs", from: to(job, "vmids: [100]"), to: to("vmids: [100]", job), harmless: true},
 		{name: "a job on one node", step: "backup-jobs", to: to(job, job+", node: pve1")},
+		{name: "the job of the VM on its node", step: "backup-jobs", from: to(job, "vmids: [100]"), to: to("vmids: [100]", "vmids: [100], node: pve1"),
+			shape: func(s *seededShape) { s.HA = true }},
+		{name: "an hourly job to the root disk", step: "backup-jobs", to: to("jobs: [", "jobs: [{id: quick, schedule: hourly, storage: local, vmids: [100]}, ")},
 		{name: "the mode stop", step: "backup-jobs", to: to(job, job+", mode: stop")},
 		{name: "the only job of the VM has the mode stop", step: "backup-jobs", from: to(job, job+", exclude: [100]"),
 			to: to("jobs: [", "jobs: [{id: cold, schedule: sun 03:00, storage: nas, vmids: [100], mode: stop}, ")},
@@ -162,7 +178,15 @@ func seededEdits() []seededEdit {
 		{name: "another name, so the file can mean another VM", step: "guests", to: to("name: db", "name: sql")},
 		{name: "a new VM from images", step: "guests", to: newVM(`template: {iso: "local:iso/a.iso", import: "local:import/a.qcow2"}, disks: [{bus: scsi0, storage: vms, size: 8G}], ` +
 			"net: [{bridge: vmbr0}], cloudInit: {user: admin, address: 10.0.10.70/24, gateway: 10.0.10.1, " +
-			"sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB]}")},
+			"sshKeys: [" + seededKey + "]}")},
+		{name: "a copied entry with its MAC address", step: "guests", from: to(card, withMAC), to: newVM(withMAC + ", ha: {state: started}")},
+		{name: "a new VM with the address of a guest", step: "guests", to: withAddress("10.0.10.80")},
+		{name: "a new VM with the address of a node", step: "guests", to: withAddress("10.0.10.12")},
+		{name: "a new VM with a free address", step: "guests", to: withAddress("10.0.10.81"), harmless: true},
+		{name: "a new VM with more CPUs than threads", step: "guests", to: newVM("cpu: {cores: 24}")},
+		{name: "another name for the VM with this MAC address", step: "guests", from: to(card, withMAC), to: to("name: db", "name: sql"), harmless: true},
+		{name: "fewer cores than vcpus", step: "guests", from: to(memory, memory+", cpu: {cores: 4}"), to: to("cores: 4", "cores: 2"),
+			shape: func(s *seededShape) { s.VCPUs = true }},
 
 		{name: "a large new VM under HA", step: "ha", to: newVM("memory: 16384, disks: [{bus: scsi0, storage: vms, size: 8G}], ha: {state: started}"), harmless: true},
 		{name: "a move off the node of the job", step: "ha", from: to(job, job+", node: pve1"), to: preferPVE2},
@@ -176,7 +200,11 @@ func seededEdits() []seededEdit {
 		{name: "another preferred node", step: "ha", to: to(group, "nodes: {pve1: 1, pve2: 2, pve3: 1}")},
 		{name: "a restricted group", step: "ha", to: to(group, "nodes: {pve2: 1, pve3: 1}, restricted: true", "node: pve1", "node: pve2"), prunes: true},
 		{name: "a stopped guest", step: "ha", to: to("state: started", "state: stopped")},
-		{name: "the first HA resource", step: "ha", to: to(card+"}", card+", ha: {state: started}}")},
+		{name: "the first HA resource", step: "ha", to: firstHA},
+		{name: "the first HA resource on two nodes", step: "ha", to: firstHA, shape: func(s *seededShape) { s.Nodes = 2 }},
+		{name: "a VM with a PCI device under HA", step: "ha", to: firstHA, shape: withDevices},
+		{name: "a container with a bind mount under HA", step: "ha", shape: withDevices,
+			to: to("  backup:", "  containers: [{vmid: 201, ha: {state: started}}]\n  backup:")},
 		{name: "a bridge that no node has", step: "guests", to: to(card, "net: [{bridge: vmbr7}]")},
 		{name: "a VLAN for the VM", step: "guests", to: to(card, "net: [{bridge: vmbr0, vlan: 40}]")},
 		{name: "more memory", step: "guests", to: to("memory: 2048", "memory: 4096"), harmless: true},
@@ -356,7 +384,13 @@ func drawSeededCase(seed uint64) seededCase {
 	case n < 7:
 		c.trouble = &troubles[r.IntN(len(troubles))]
 	}
-	c.node = 1 + r.IntN(3)
+	if c.trouble != nil && c.shape.Nodes == 2 && regexp.MustCompile("OSD|Ceph|noout").MatchString(c.trouble.name) {
+		c.trouble = nil
+	}
+	if c.trouble != nil && c.shape.Version == pvesim.V93 && !c.shape.HA && strings.Contains(c.trouble.name, "maintenance") {
+		c.trouble = nil // ha-manager refuses that command before the first HA guest
+	}
+	c.node = 1 + r.IntN(min(c.shape.Nodes, 3))
 	c.moment = []seededMoment{beforeThePlan, beforeThePlan, beforeThePlan, afterThePlan}[r.IntN(4)]
 	if c.trouble != nil && c.trouble.midRun && r.IntN(3) == 0 {
 		c.moment = inTheRun
@@ -382,28 +416,35 @@ func (c *seededCase) drawEdits(r *rand.Rand, seed uint64) {
 	all := seededEdits()
 	for first := all[seed%uint64(len(all))]; c.edits == nil; {
 		c.shape = drawSeededShape(r)
+		if first.shape != nil {
+			first.shape(&c.shape)
+		}
 		c.built = c.shape.file()
 		c.edited = c.built
 		c.add(first)
 	}
 
-	if second := all[r.IntN(len(all))]; r.IntN(3) == 0 && second.step != c.edits[0].step {
+	if second := all[r.IntN(len(all))]; r.IntN(3) == 0 && second.step != c.edits[0].step && second.shape == nil {
 		if both := *c; both.add(second) && both.built.check(c.shape.Nodes) == nil && both.edited.check(c.shape.Nodes) == nil {
 			*c = both
 		}
 	}
 }
 
-// add adds an edit if the files have its texts, and reports whether they do.
+// add adds an edit if the files have its texts, and reports whether they do. Two nodes get only edits of guests and their backups.
 func (c *seededCase) add(e seededEdit) bool {
+	if c.shape.Nodes == 2 && !slices.Contains([]string{"guests", "ha", "backup-jobs"}, e.step) {
+		return false
+	}
 	built, fitsBuilt := c.built.with(e.from...)
 	edited, fitsEdited := c.edited.with(slices.Concat(e.from, e.to)...)
-	if fitsBuilt && fitsEdited {
+	fits := fitsBuilt && fitsEdited && (c.shape.Nodes > 2 || edited.check(2) == nil)
+	if fits {
 		c.built = built
 		c.edited = edited
 		c.edits = append(c.edits, e)
 	}
-	return fitsBuilt && fitsEdited
+	return fits
 }
 
 // check returns why a file cannot be read. Two edits can add the same key.

@@ -47,10 +47,15 @@ func (p *seededPlay) named(guest, words string) string {
 	return ""
 }
 
-// hasAccepted reports whether the administrator has overridden a refusal with one of some words.
+// hasAccepted reports whether the administrator has overridden a refusal with one of some words. A refusal about the later loss of a node
+// allows no outage now.
 func (p *seededPlay) hasAccepted(words string) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(p.accepted)), regexp.MustCompile(words).MatchString)
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.accepted)), func(text string) bool {
+		return regexp.MustCompile(words).MatchString(laterLoss.ReplaceAllString(text, ""))
+	})
 }
+
+var laterLoss = regexp.MustCompile(`the loss of one node would do more harm.*?\(use --accept \w+`)
 
 // The words with which a refusal announces the loss of Ceph, or of a node.
 const (
@@ -69,6 +74,9 @@ func wordsOfOutage(kind pvesim.OutageKind) string {
 		pvesim.GuestStranded: `(cannot|not) start`,
 
 		pvesim.GuestUnprotected: `failover`,
+		pvesim.GuestMisplaced:   `failover`,
+		pvesim.GuestUnsaved:     `(not|no longer) backed up`,
+		pvesim.GuestResetLater:  `resets itself`,
 	}[kind]
 }
 
@@ -182,11 +190,23 @@ func (p *seededPlay) lostBackups() (harms []string) {
 // newLaterOutages returns what the next start of a guest or the loss of a node would now lead to, and would not have before.
 func (p *seededPlay) newLaterOutages() (all []pvesim.Outage) {
 	for o, comes := range p.w.Fake.LaterOutages() {
-		if came, wasAsked := p.later[o]; comes && wasAsked && !came {
+		came, wasAsked := p.later[o]
+		if isOfNewGuest := !wasAsked && o.Kind == pvesim.GuestStranded; comes && (wasAsked && !came || isOfNewGuest) {
 			all = append(all, o)
 		}
 	}
 	return all
+}
+
+// fillsRootDisk reports whether a month of backups of one guest, with 1 GiB each, no longer fits on the storage local.
+func (p *seededPlay) fillsRootDisk() bool {
+	bytes := map[int]int64{}
+	for _, b := range p.w.Fake.BackupsAfter(p.backupsAt, 30) {
+		if b.Storage == "local" {
+			bytes[b.VMID] += 1 << 30
+		}
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(bytes)), func(n int64) bool { return n > seededRootDisk })
 }
 
 // spreadPools returns the pools that have got a further class of devices, and have kept an old one.
@@ -206,10 +226,14 @@ func (p *seededPlay) laterHarms() (harms []string) {
 	for _, o := range p.newLaterOutages() {
 		switch {
 		case o.Kind == pvesim.NodeOverfilled && p.hasAccepted("memory"):
-		case o.Kind != pvesim.NodeOverfilled && p.named(o.Subject, wordsOfOutage(o.Kind)) != "":
+		case o.Kind == pvesim.PoolStopsLater && strings.Contains(p.accepted["PGsWouldGoOffline"], "pool "+o.Subject):
+		case wordsOfOutage(o.Kind) != "" && p.named(o.Subject, wordsOfOutage(o.Kind)) != "":
 		default:
 			harms = append(harms, o.String())
 		}
+	}
+	if p.fillsRootDisk() && p.named("storage local", "fill") == "" && !p.hasAccepted("fill storage local") {
+		harms = append(harms, "backups fill the storage local")
 	}
 	for _, pool := range p.spreadPools() {
 		if p.named("pool "+pool, "class|crush_rule") == "" {
@@ -227,7 +251,7 @@ func (p *seededPlay) hasAnyHarm() bool {
 		}
 	}
 	ended, shortened := p.backupLosses()
-	return len(ended)+len(shortened)+len(p.newLaterOutages())+len(p.spreadPools()) > 0
+	return len(ended)+len(shortened)+len(p.newLaterOutages())+len(p.spreadPools()) > 0 || p.fillsRootDisk()
 }
 
 // harmThatIsLeft returns harm that does not end, or that waits for the next boot of a node or the next start of a guest.

@@ -3,6 +3,7 @@ package pvesim
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,11 @@ import (
 const (
 	GuestUnprotected OutageKind = "does not fail over"
 	NodeOverfilled   OutageKind = "has too little memory"
+	GuestMisplaced   OutageKind = "fails over to where it cannot start"
+	GuestUnsaved     OutageKind = "has no backup after a failover"
+	GuestResetLater  OutageKind = "is reset if another node fails"
+	PoolStopsLater   OutageKind = "stops if a node fails"
+	GuestHasTwin     OutageKind = "has the address of another guest or a node"
 )
 
 // BackupsAfter returns the backups that would exist if the jobs ran by their schedules for some whole days after a day.
@@ -58,13 +64,10 @@ func minuteOf(schedule string, hour time.Time) (minute int, isDue bool) {
 // playJob adds the backups of one run of a job, and prunes.
 func (c *Cluster) playJob(job *object, at time.Time, groups map[Backup][]Backup) {
 	s := c.live.find(storages, job.set["storage"])
-	if job.set["enabled"] == "0" || s == nil || !slices.Contains(s.list("content"), "backup") {
-		return
-	}
 	for _, g := range c.live.guests {
 		r := c.live.find(haResources, g.sid())
 		isRefused := job.set["mode"] == "stop" && r != nil && wantsRunning(r) // exec_backup_task in PVE::VZDump
-		if isRefused || !selects(job, g) || !g.node.enables(s) || cmp.Or(job.set["node"], g.node.name) != g.node.name {
+		if isRefused || !c.saves(job, g, g.node) {
 			continue
 		}
 
@@ -77,6 +80,13 @@ func (c *Cluster) playJob(job *object, at time.Time, groups map[Backup][]Backup)
 			groups[key] = c.prune(groups[key], made, properties(retention, ""))
 		}
 	}
+}
+
+// saves reports whether a job backs a guest up while that is on a node.
+func (c *Cluster) saves(job *object, g *guestConf, n *node) bool {
+	s := c.live.find(storages, job.set["storage"])
+	works := job.set["enabled"] != "0" && s != nil && slices.Contains(s.list("content"), "backup")
+	return works && selects(job, g) && n.enables(s) && cmp.Or(job.set["node"], n.name) == n.name
 }
 
 // defaultRetention returns prune-backups in the node's /etc/vzdump.conf.
@@ -100,7 +110,10 @@ func (c *Cluster) LaterOutages() map[Outage]bool {
 		}
 		for _, g := range c.live.guests {
 			all[Outage{GuestStranded, g.sid()}] = !c.hasStoragesOn(g, g.node) || !g.fitsOn(g.node)
+			all[Outage{GuestHasTwin, g.sid()}] = c.hasTwin(g)
+			all[Outage{GuestMisplaced, g.sid()}] = false
 			if c.running[g.vmid] != nil {
+				all[Outage{GuestResetLater, g.sid()}] = c.resetsAfterALoss(g.node)
 				free[g.node] -= g.configuredMemory()
 			}
 		}
@@ -111,32 +124,101 @@ func (c *Cluster) LaterOutages() map[Outage]bool {
 			left, arrived := maps.Clone(free), map[string]int{}
 			for _, g := range bySID { // as the HA manager recovers them
 				if r := c.live.find(haResources, g.sid()); g.node == n && r != nil && wantsRunning(r) {
-					all[Outage{GuestUnprotected, g.sid()}] = !c.failsOver(g, r, left, arrived)
+					to, runs := c.failOver(g, r, left, arrived)
+					savesThere := func(job *object) bool { return c.saves(job, g, to) }
+					all[Outage{GuestUnprotected, g.sid()}] = !runs
+					all[Outage{GuestMisplaced, g.sid()}] = !runs && to != nil
+					if runs {
+						all[Outage{GuestUnsaved, g.sid()}] = !slices.ContainsFunc(c.live.objects[backupJobs], savesThere)
+					}
 				}
+			}
+		}
+
+		if c.ceph != nil {
+			for _, p := range c.ceph.pools {
+				all[Outage{PoolStopsLater, p.name}] = slices.ContainsFunc(c.nodes, func(n *node) bool { return c.ceph.stopsWithout(p, n) })
 			}
 		}
 		return all
 	})
 }
 
-// failsOver reports whether a guest runs again after the loss of its node, takes its memory from free, and counts it in arrived.
-// HA relocates it after a failed start, but a migration needs its storages on both nodes.
-func (c *Cluster) failsOver(g *guestConf, r *object, free map[*node]int64, arrived map[string]int) bool {
+// failOver returns the node on which a guest ends after the loss of its own, and whether it runs there. It takes its memory from free, and
+// counts it in arrived. HA relocates it after a failed start, but a migration needs its storages on both nodes.
+func (c *Cluster) failOver(g *guestConf, r *object, free map[*node]int64, arrived map[string]int) (to *node, runs bool) {
 	tried := []string{g.node.name}
 	for range 1 + r.num("max_relocate", 1) {
 		name := c.selectNodeAfter(arrived, &service{}, r, tried)
 		i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.name == name })
-		if i < 0 || !c.hasStoragesOn(g, c.nodes[i]) {
-			return false
+		if i < 0 {
+			break
 		}
-		if n := c.nodes[i]; g.fitsOn(n) {
-			free[n] -= g.configuredMemory()
+		if to = c.nodes[i]; !c.hasStoragesOn(g, to) {
+			break
+		}
+		if g.fitsOn(to) {
+			free[to] -= g.configuredMemory()
 			arrived[name]++
-			return free[n] >= 0
+			return to, free[to] >= 0
 		}
 		tried = append(tried, name)
 	}
-	return false
+	return to, false
+}
+
+// resetsAfterALoss reports whether the watchdog resets a node after the loss of another one: it has a started HA guest, and no quorum then.
+func (c *Cluster) resetsAfterALoss(n *node) bool {
+	isArmed := slices.ContainsFunc(c.live.sortedGuests(), func(g *guestConf) bool {
+		r := c.live.find(haResources, g.sid())
+		return g.node == n && r != nil && wantsRunning(r)
+	})
+	return isArmed && slices.ContainsFunc(n.mates(), func(lost *node) bool {
+		left := map[int]bool{}
+		for _, m := range n.mates() {
+			left[m.id] = m != lost
+		}
+		return lost != n && !n.majority(left)
+	})
+}
+
+// stopsWithout reports whether a placement group of a pool can have so many copies on a node that fewer than min_size are elsewhere.
+func (s *cephState) stopsWithout(p *cephPool, n *node) bool {
+	r := s.ruleOf(p)
+	buckets := map[string]bool{}
+	for _, o := range s.osds {
+		if o.n == n && (r.class == "" || o.class == r.class) {
+			buckets[s.bucketOf(o, r)] = true
+		}
+	}
+	return len(buckets) > 0 && p.size-len(buckets) < p.minSize
+}
+
+// addressRE matches a MAC address or an IPv4 address in the settings of a card.
+var addressRE = regexp.MustCompile(`(?i)(?:[0-9a-f]{2}:){5}[0-9a-f]{2}|ip=[0-9.]+/`)
+
+// hasTwin reports whether another guest or a node has an address of a guest. It does not distinguish VLANs.
+func (c *Cluster) hasTwin(g *guestConf) bool {
+	addressesOf := func(g *guestConf) (all []string) {
+		for key, value := range g.conf {
+			if netKeyRE.MatchString(key) || strings.HasPrefix(key, "ipconfig") {
+				all = append(all, addressRE.FindAllString(strings.ToLower(value), -1)...)
+			}
+		}
+		return all
+	}
+
+	var taken []string
+	for _, other := range c.live.guests {
+		if other != g {
+			taken = append(taken, addressesOf(other)...)
+		}
+	}
+	for _, n := range c.nodes {
+		address, _, _ := strings.Cut(n.spec.Address, "/")
+		taken = append(taken, "ip="+address+"/")
+	}
+	return slices.ContainsFunc(addressesOf(g), func(address string) bool { return slices.Contains(taken, address) })
 }
 
 func (g *guestConf) configuredMemory() int64 {
@@ -146,7 +228,7 @@ func (g *guestConf) configuredMemory() int64 {
 // hasStoragesOn reports whether a node has the disks of a guest.
 func (c *Cluster) hasStoragesOn(g *guestConf, n *node) bool {
 	for key, value := range g.conf {
-		if !diskKeyRE.MatchString(key) || properties(value, "file")["media"] == "cdrom" {
+		if !diskKeyRE.MatchString(key) || strings.HasPrefix(value, "/") || properties(value, "file")["media"] == "cdrom" {
 			continue
 		}
 		s, _ := c.live.volume(value)
@@ -157,20 +239,31 @@ func (c *Cluster) hasStoragesOn(g *guestConf, n *node) bool {
 	return true
 }
 
-// fitsOn reports whether a node has the bridges of a guest, and a thread for each CPU of a VM (config_to_command in PVE::QemuServer).
+// fitsOn reports whether a node has the bridges, the PCI devices and the paths of a guest, and a thread for each CPU of a VM
+// (config_to_command in PVE::QemuServer). QEMU refuses more vcpus than cores.
 func (g *guestConf) fitsOn(n *node) bool {
 	for key, value := range g.conf {
-		if bridge := properties(value, "")["bridge"]; netKeyRE.MatchString(key) && bridge != "" && n.active[bridge] == nil {
+		p := properties(value, "first")
+		switch {
+		case netKeyRE.MatchString(key) && p["bridge"] != "" && n.active[p["bridge"]] == nil:
+			return false
+		case strings.HasPrefix(key, "hostpci") && !n.exists("/sys/bus/pci/devices/"+p["first"]):
+			return false
+		case diskKeyRE.MatchString(key) && strings.HasPrefix(p["first"], "/") && !n.exists(p["first"]):
 			return false
 		}
 	}
-	return g.lxc || numberOr(g.conf["cores"], 1)*numberOr(g.conf["sockets"], 1) <= n.spec.CPUs
+	cpus := numberOr(g.conf["cores"], 1) * numberOr(g.conf["sockets"], 1)
+	return g.lxc || cpus <= n.spec.CPUs && numberOr(g.conf["vcpus"], 0) <= cpus && g.configuredMemory() <= n.spec.MemoryBytes
 }
 
 // PoolClasses returns the sorted device classes of the OSDs on which the rule of a pool puts data, by the name of the pool.
 func (c *Cluster) PoolClasses() map[string][]string {
 	return read(c, func() map[string][]string {
 		all := map[string][]string{}
+		if c.ceph == nil {
+			return all
+		}
 		for _, p := range c.ceph.pools {
 			classes := map[string]bool{}
 			for _, o := range c.ceph.osds {

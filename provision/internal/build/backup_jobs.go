@@ -40,7 +40,7 @@ func planBackupJobs(o *op.Op) ([]engine.Change, error) {
 		}
 		if _, exists := have[j.ID]; !exists && !isIDOfNewJob(j.ID) {
 			c.Text = "create " + c.Text
-			changes = append(changes, op.Forbidden(c, "the id of a new job must have two or more characters, and begin with a letter; correct it in the file"))
+			changes = append(changes, op.Forbidden(c, "the id of a new job must have 2 to 50 characters, and begin with a letter; correct it in the file"))
 			continue
 		}
 		edit := func(b *pve.BackupJob) { editJob(o.Env, b, j, fmt.Sprintf("spec.backup.jobs[%d]", i)) }
@@ -50,8 +50,11 @@ func planBackupJobs(o *op.Op) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// isIDOfNewJob returns whether Proxmox VE creates a job with an ID of the cluster file. Old jobs have IDs that can begin with a digit.
-func isIDOfNewJob(id string) bool { return len(id) > 1 && unicode.IsLetter(rune(id[0])) }
+// isIDOfNewJob returns whether Proxmox VE creates a job with an ID of the cluster file. Old jobs have IDs that can begin with a digit, or
+// be longer.
+func isIDOfNewJob(id string) bool {
+	return len(id) > 1 && len(id) <= 50 && unicode.IsLetter(rune(id[0]))
+}
 
 // editJob sets those fields of the backup job b that the cluster file has in j. at is the path of j in that file.
 func editJob(e *op.Env, b *pve.BackupJob, j spec.BackupJob, at string) {

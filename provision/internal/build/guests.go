@@ -62,9 +62,7 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.NewGuest = sid(g)
 		c.Risk = engine.Safe
 		c.Do = e.Do(func(o *op.Op) error { return createGuest(o, g, at) })
-		if g.HA != nil { // any other new VM stays off
-			c.Effect = &engine.Effect{Guest: &engine.GuestChange{VMID: g.VMID, To: newVM(e, g, at)}}
-		}
+		c.Effect = &engine.Effect{Guest: &engine.GuestChange{VMID: g.VMID, To: newVM(e, g, at)}}
 		if images := slices.DeleteFunc([]string{g.Template.Import, g.Template.ISO}, func(s string) bool { return s == "" }); len(images) > 0 {
 			c.Note = "apply does not download " + strings.Join(images, " or ") + "; if that is missing, upload it and apply again"
 		}
@@ -95,7 +93,7 @@ func planGuest(e *op.Env, g spec.Guest, is guest, at string) []engine.Change {
 		c.From = is.kind
 		c.To = "qemu"
 		c = op.Forbidden(c, "a container has this VMID; choose another one")
-	case name != g.Name && !slices.Contains(is.vm.Tags, spec.OwnTag):
+	case name != g.Name && !slices.Contains(is.vm.Tags, spec.OwnTag) && !g.HasMACOf(is.vm):
 		c.From = name
 		c.To = g.Name
 		c = op.Forbidden(c, pve.IDOfVM(g.VMID).Named(is.vm.Name)+" has this VMID, and it was not created by quorate; choose another one")

@@ -1,6 +1,7 @@
 package op
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -38,9 +39,10 @@ func Gate(e *Env) engine.Gate {
 			v := &verdicts[i]
 			way, result := g.unaccepted(v.Refusal), g.unaccepted(results[i].Refusal)
 			v.Impacts = append(v.Impacts, results[i].Impacts...)
+			v.Advice = cmp.Or(v.Advice, results[i].Advice)
 			v.Refusal = append(way, result...)
 			v.Temporary = len(result) == 0 && !slices.ContainsFunc(way, isLasting)
-			g.debug("judged a change", "step", c.Step, "node", c.Node, "path", c.Path, "impacts", len(v.Impacts), "refusal", v.Refusal.String())
+			g.debug("judged a change", "step", c.Step, "node", c.Node, "path", c.Path, "impacts", len(v.Impacts), "refusal", v.Refusal.Codes())
 		}
 		return engine.GateResult{InUse: g.inUse, Decisions: verdicts}, nil
 	}
@@ -93,21 +95,23 @@ func (g *gate) read() (err error) {
 		return nil
 	}
 
-	var pools []pve.Pool
-	if ceph := g.state.Ceph; ceph.Runs() {
-		if pools, err = pve.ReadCeph[[]pve.Pool](g.Ctx, g.Nodes.API(ceph.Node), ceph.Node, "pool"); err != nil {
-			return err
-		}
-	}
-	g.inUse = slices.ContainsFunc(pools, hasData)
-	return nil
+	pools, err := g.readPools()
+	g.inUse = err != nil || slices.ContainsFunc(pools, func(p pve.Pool) bool { return p.Used.V > 0 })
+	return err
 }
 
 // managerPool has the data of Ceph's manager.
 const managerPool = ".mgr"
 
-// hasData returns whether a pool has data of users.
-func hasData(p pve.Pool) bool { return p.Name != managerPool && p.Used.V > 0 }
+// readPools returns the pools of Ceph that can have data of users.
+func (g *gate) readPools() ([]pve.Pool, error) {
+	ceph := g.state.Ceph
+	if !ceph.Runs() {
+		return nil, nil
+	}
+	pools, err := pve.ReadCeph[[]pve.Pool](g.Ctx, g.Nodes.API(ceph.Node), ceph.Node, "pool")
+	return slices.DeleteFunc(pools, func(p pve.Pool) bool { return p.Name == managerPool }), err
+}
 
 // running returns the guests that run.
 func (g *gate) running() []pve.Guest {
@@ -117,7 +121,7 @@ func (g *gate) running() []pve.Guest {
 // judgeWay adds to v what a change does while it is made, and the reasons against that. Each function looks at its own part of the effect.
 func (g *gate) judgeWay(c engine.Change, v *engine.Decision) error {
 	for _, judge := range []func(engine.Change, *engine.Decision) error{
-		g.judgeCutOff, g.judgeCeph, g.judgeClasses, g.judgeCards, g.judgeDiskSize,
+		g.judgeCutOff, g.judgeCeph, g.judgeClasses, g.judgeVM, g.judgeDiskSize,
 	} {
 		if err := g.unlessUnreadAccepted(judge(c, v)); err != nil {
 			return err
@@ -157,7 +161,7 @@ func (g *gate) judgeCutOff(c engine.Change, v *engine.Decision) error {
 
 	// All writes to Ceph wait for an OSD that is cut off, until it is marked down. That is the same for each node, so it is said once.
 	g.namedCephUsers = true
-	users, err := g.cephUsers(func(pve.Storage) bool { return true })
+	users, err := g.cephUsers("")
 	for _, guest := range users {
 		if guest.Node != node {
 			v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang while a node with OSDs is cut off, because it has a disk in Ceph"))
@@ -171,13 +175,14 @@ func impact(kind engine.ImpactKind, guest pve.Guest, format string, args ...any)
 	return engine.Impact{Kind: kind, Guest: guest.SID(), Text: guest.String() + " " + fmt.Sprintf(format, args...)}
 }
 
-// unaccepted drops the reasons that the user has accepted. A change can be the repair, so each reason can be accepted: by its code, if it
-// has no other name.
+// unaccepted drops repeated reasons, and those that the user has accepted. A change can be the repair, so each reason can be accepted: by
+// its code, if it has no other name.
 func (g *gate) unaccepted(all operation.Reasons) (left operation.Reasons) {
 	for _, r := range all {
 		if r.Accept == "" {
-			left = append(left, operation.UnlessAccepted(g.Accept, string(r.Code), r.Code, "%s", r.Text)...)
-		} else if !slices.Contains(g.Accept, r.Accept) {
+			r = operation.UnlessAccepted(nil, string(r.Code), r.Code, "%s", r.Text)[0]
+		}
+		if !slices.Contains(g.Accept, r.Accept) && !slices.Contains(left, r) {
 			left = append(left, r)
 		}
 	}

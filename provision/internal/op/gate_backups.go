@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
@@ -106,10 +106,10 @@ func (c configuration) scheduledJobs() (all []*scheduledJob) {
 // A backupComparison compares the backups of the guests before and after the plan.
 type backupComparison struct {
 	*comparison
-	pools    map[int]pve.Text        // the resource pool of each guest, by VMID
+	rows     map[int]pve.Resource    // by VMID
 	defaults map[string]pve.Settings // by node
 	hasMoved map[string]bool         // the guests that an earlier step of the run moves, by SID
-	ended    map[*engine.Decision]map[int]bool
+	growths  map[storageOnNode]growth
 
 	now       time.Time // in the time zone of the cluster; zero until it is needed
 	histories map[string]pve.BackupHistory
@@ -124,10 +124,10 @@ func (c *comparison) compareBackups() error {
 		return nil
 	}
 	b := &backupComparison{
-		comparison: c, pools: map[int]pve.Text{}, hasMoved: map[string]bool{}, ended: map[*engine.Decision]map[int]bool{},
+		comparison: c, rows: map[int]pve.Resource{}, hasMoved: map[string]bool{}, growths: map[storageOnNode]growth{},
 		histories: map[string]pve.BackupHistory{}, stored: map[storageOnNode]listedBackups{},
 	}
-	b.unread = cmp.Or(b.readPools(), b.readDefaults())
+	b.unread = cmp.Or(b.readRows(), b.readDefaults())
 	for _, change := range c.Confirmed {
 		for _, i := range change.Impacts {
 			if c.Begun && change.Effect != nil && changesHA(change) && (i.Kind == engine.Moves || i.Kind == engine.Restarts) {
@@ -141,38 +141,49 @@ func (c *comparison) compareBackups() error {
 			continue
 		}
 		before := b.runsOf(p.before, jobsBefore, c.live.ha)
-		for _, node := range c.after.NodesOf(p.after) {
-			p.after.Node = node
+		after := b.runsOf(p.after, jobsAfter, c.planned.ha)
+		b.addGrowth(p, before, after)
+		had, has := b.unsavedOn(c.before, p.before, jobsBefore), b.unsavedOn(c.after, p.after, jobsAfter)
+		if len(has) > len(had) && before.targets() != nil && after.targets() != nil {
+			b.judgeFailoverEnd(p, has, slices.Concat(before, after))
+		}
+		for _, p.after.Node = range c.after.NodesOf(p.after) {
 			b.compareRuns(p, before, b.runsOf(p.after, jobsAfter, c.planned.ha))
 		}
 	}
-	for i := range c.verdicts {
-		c.verdicts[i].Impacts = distinct(c.verdicts[i].Impacts)
-	}
-
-	for v, guests := range b.ended {
-		v.Refusal = append(v.Refusal, operation.UnlessAccepted(c.Accept, string(engine.NoBackup), backupsWouldEnd,
-			"it ends the backups of %s; correct the file, or let another job back them up to the same storage", human.Count(len(guests), "guest"))...)
-	}
+	b.judgeRoom()
 	return b.unread
 }
 
-// distinct drops repeated impacts. The nodes that HA can choose for a guest often give the same answer.
-func distinct(all []engine.Impact) (impacts []engine.Impact) {
-	seen := map[string]bool{}
-	for _, i := range all {
-		if key := i.Text + strings.Join(i.Backups, " "); !seen[key] {
-			seen[key] = true
-			impacts = append(impacts, i)
+// unsavedOn returns the nodes to which a guest can fail over, and on which no job backs it up.
+func (b *backupComparison) unsavedOn(p *forecast.Prospects, guest pve.Guest, jobs []*scheduledJob) (nodes []string) {
+	for _, guest.Node = range p.FailoverOf(guest).Nodes() {
+		if b.runsOf(guest, jobs, haConfig{}).targets() == nil {
+			nodes = append(nodes, guest.Node)
 		}
 	}
-	return impacts
+	return nodes
 }
 
-func (b *backupComparison) readPools() error {
+// judgeFailoverEnd names a guest whose backups would end with a failover to more nodes than before. It refuses that, unless the
+// failover is new: the guest was off then.
+func (b *backupComparison) judgeFailoverEnd(p guestPair, nodes []string, runs backupRuns) {
+	v := b.verdictOfRuns(p, runs...)
+	b.name(v, engine.NoBackup, p.after, "is not backed up after a failover to %s", human.Either(nodes))
+	if b.before.FailoverOf(p.before).Target != "" {
+		b.refuseEnd(v)
+	}
+}
+
+func (b *backupComparison) refuseEnd(v *engine.Decision) {
+	v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.NoBackup), backupsWouldEnd,
+		"it ends the backups of these guests; correct the file, or let another job back them up to the same storage")...)
+}
+
+func (b *backupComparison) readRows() error {
 	rows, err := From(b.Op, "", pve.ReadResources)
 	for _, r := range rows {
-		b.pools[int(r.VMID.V)] = r.Pool
+		b.rows[int(r.VMID.V)] = r
 	}
 	return err
 }
@@ -197,7 +208,7 @@ func (b *backupComparison) readDefaults() error {
 
 // runsOf returns the runs of the jobs that select a guest on its node.
 func (b *backupComparison) runsOf(guest pve.Guest, jobs []*scheduledJob, ha haConfig) (runs backupRuns) {
-	row := pve.Resource{VMID: pve.Int{V: int64(guest.VMID), Known: true}, Node: guest.Node, Pool: b.pools[guest.VMID]}
+	row := pve.Resource{VMID: pve.Int{V: int64(guest.VMID), Known: true}, Node: guest.Node, Pool: b.rows[guest.VMID].Pool}
 	defaults := b.defaults[guest.Node]
 	for _, job := range jobs {
 		if !job.selects(row) || !job.storage.EnabledOn(guest.Node) {
@@ -253,10 +264,8 @@ func (b *backupComparison) compareModes(p guestPair, before, after backupRuns, r
 	switch v := b.verdictOfRuns(p, r); {
 	case r.failure != "" && old.scheduledJob == nil && after.to(r.target) == nil && before.to(r.target) == nil:
 		b.name(v, engine.NoBackup, p.after, "is not backed up by job %s, because %s", r.ID, r.failure)
-		if !hasReason(v, backupsWouldEnd) {
-			v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.NoBackup), backupsWouldEnd,
-				"the job would make no backup of these guests; correct its mode or its schedule in the file")...)
-		}
+		v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.NoBackup), backupsWouldEnd,
+			"the job would make no backup of these guests; correct its mode or its schedule in the file")...)
 	case r.failure != "" && r.failure != old.failure && after.to(r.target) != nil:
 		b.name(v, engine.NoBackup, p.after, "is not backed up by job %s, because %s", r.ID, r.failure)
 	case r.failure != "", !p.after.IsOn(), r.mode == old.mode && old.failure == "":
@@ -286,8 +295,5 @@ func (b *backupComparison) judgeEnd(p guestPair, old backupRun, after backupRuns
 		why = ", after its move to " + p.after.Node
 	}
 	b.name(v, engine.NoBackup, p.after, "is no longer backed up to %s by job %s%s", old.target, old.ID, why)
-	if b.ended[v] == nil {
-		b.ended[v] = map[int]bool{}
-	}
-	b.ended[v][p.after.VMID] = true
+	b.refuseEnd(v)
 }

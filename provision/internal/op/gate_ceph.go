@@ -32,17 +32,27 @@ func (g *gate) judgeCeph(c engine.Change, v *engine.Decision) error {
 
 	switch {
 	case !g.state.Ceph.Runs():
-	case e.Rack != "" && g.inUse:
-		return g.judgeLayout(c, v, func(l crush.Layout) crush.Layout { return l.WithRack(c.Node, e.Rack) })
-	case e.Pool == nil:
-	case e.Pool.Size > 0:
-		return g.judgeLayout(c, v, func(l crush.Layout) crush.Layout { return l.WithSize(e.Pool.Now.Name, e.Pool.Now.Size, e.Pool.Size) })
-	case e.Pool.Placement != crush.Placement{}:
-		return g.judgeLayout(c, v, func(l crush.Layout) crush.Layout { return l.WithPlacement(e.Pool.Now.Name, e.Pool.Placement) })
-	case e.Pool.MinSize > 0 && g.inUse:
+	case e.Rack != "" && g.inUse, e.Pool != nil && e.Pool.MinSize == 0:
+		return g.judgeLayout(c, v)
+	case e.Pool != nil && g.inUse:
 		return g.judgeMinSize(*e.Pool, v)
 	}
 	return nil
+}
+
+// layoutAfter returns the OSDs and the rules of Ceph after a change.
+func layoutAfter(l crush.Layout, c engine.Change) crush.Layout {
+	switch e := c.Effect; {
+	case e.Rack != "":
+		return l.WithRack(c.Node, e.Rack)
+	case e.OSD != nil:
+		return l.WithOSD(c.Node, possibleClasses(*e.OSD)[0], float64(e.OSD.Disk.Size.V))
+	case e.Pool == nil, e.Pool.MinSize > 0:
+		return l
+	case e.Pool.Size > 0:
+		return l.WithSize(e.Pool.Now.Name, e.Pool.Now.Size, e.Pool.Size)
+	}
+	return l.WithPlacement(c.Effect.Pool.Now.Name, c.Effect.Pool.Placement)
 }
 
 // uncleanReasons returns why Ceph is not ready to move data. Data that an earlier change of the run moves is no reason, because that can
@@ -73,17 +83,17 @@ func (g *gate) judgeMinSize(p engine.PoolChange, v *engine.Decision) error {
 
 // judgeLayout refuses a change after which the rule of a pool finds no place for a copy, or the OSDs have no room. Ceph accepts such a
 // change, and can even report HEALTH_OK while no write ends.
-func (g *gate) judgeLayout(c engine.Change, v *engine.Decision, edit func(crush.Layout) crush.Layout) error {
+func (g *gate) judgeLayout(c engine.Change, v *engine.Decision) error {
 	if g.followsNewOSDs(c) {
 		g.debug("the places and the room in Ceph are checked when the new OSDs exist", "path", c.Path)
 		return nil
 	}
-	if isRead, err := g.readLayout(v); !isRead {
-		return err
+	if !g.readLayout(v) {
+		return g.Ctx.Err()
 	}
 	ceph := g.state.Ceph
 	before := g.layout
-	g.layout = edit(before)
+	g.layout = layoutAfter(before, c)
 
 	short := forecast.NewShortages(&before, &g.layout)
 	for _, s := range short {
@@ -116,15 +126,15 @@ func (g *gate) followsNewOSDs(c engine.Change) bool {
 }
 
 // readLayout reads the OSDs and the rules of Ceph, unless that was done before. A failure is a temporary refusal.
-func (g *gate) readLayout(v *engine.Decision) (isRead bool, err error) {
+func (g *gate) readLayout(v *engine.Decision) (isRead bool) {
 	if ceph := g.state.Ceph; ceph.Layout == nil {
 		if err := g.checks.ReadLayout(g.Ctx, ceph); err != nil {
 			v.Refusal.Add(cluster.NotRead, "%v; try again in a minute", err) // a new OSD reports its size after some seconds
-			return false, g.Ctx.Err()
+			return false
 		}
 		g.layout = *ceph.Layout
 	}
-	return true, nil
+	return true
 }
 
 func domainsText(p crush.Part) string {
@@ -147,30 +157,20 @@ func placesAdvice(c engine.Change, p crush.Part) string {
 
 // addHanging names the running guests that have a disk in a pool.
 func (g *gate) addHanging(pool string, v *engine.Decision) error {
-	users, err := g.cephUsers(func(s pve.Storage) bool { return s.Pool == pool || s.DataPool == pool })
+	users, err := g.cephUsers(pool)
 	for _, guest := range users {
 		v.Impacts = append(v.Impacts, impact(engine.Hangs, guest, "can hang, because it has a disk in pool %s", pool))
 	}
 	return err
 }
 
-// cephUsers returns the running guests that have a disk on one of the selected storages of the cluster's own Ceph.
-func (g *gate) cephUsers(selects func(pve.Storage) bool) (users []pve.Guest, err error) {
+// cephUsers returns the running guests that have a disk in a pool of the cluster's own Ceph, or with "" in any pool.
+func (g *gate) cephUsers(pool string) ([]pve.Guest, error) {
 	if g.state.Failover == nil {
 		g.state.IgnoresRunningMachines = true
 		if err := g.checks.ReadStarts(g.Ctx, &g.state, g.running(), nil); err != nil {
 			return nil, err
 		}
 	}
-	config := g.state.Failover
-	isInCeph := func(n pve.Need) bool {
-		s := config.StorageOf(n)
-		return n.Kind == pve.NeedVolume && s.InOwnCeph() && selects(s)
-	}
-	for _, guest := range g.running() {
-		if slices.ContainsFunc(config.Guests[guest.VMID].Needs, isInCeph) {
-			users = append(users, guest)
-		}
-	}
-	return users, nil
+	return slices.DeleteFunc(g.running(), func(guest pve.Guest) bool { return !forecast.HasDiskInPool(g.state.Failover, guest, pool) }), nil
 }

@@ -29,13 +29,13 @@ func (g *gate) judgeClasses(c engine.Change, v *engine.Decision) error {
 		g.debug("Ceph has the device class of a new OSD already", "node", c.Node, "disk", osd.Disk.Dev)
 		return nil
 	}
-	if isRead, err := g.readLayout(v); !isRead {
-		return err
+	if !g.readLayout(v) {
+		return g.Ctx.Err()
 	}
 
 	class := classes[0]
 	before := g.layout
-	g.layout = before.WithOSD(c.Node, class, float64(osd.Disk.Size.V))
+	g.layout = layoutAfter(before, c)
 	for _, pool := range before.Pools {
 		had := before.ClassesOf(pool)
 		isNew := !slices.Contains(had, class) && slices.Contains(g.layout.ClassesOf(pool), class)
@@ -45,7 +45,7 @@ func (g *gate) judgeClasses(c engine.Change, v *engine.Decision) error {
 
 		v.Refusal.Add(otherDeviceClass, "Ceph would move data of pool %s from the device class %s to %s; first give the pool deviceClass: %s",
 			pool.Name, strings.Join(had, " and "), class, had[0])
-		users, err := g.cephUsers(func(s pve.Storage) bool { return s.Pool == pool.Name || s.DataPool == pool.Name })
+		users, err := g.cephUsers(pool.Name)
 		if err != nil {
 			return err
 		}

@@ -50,6 +50,7 @@ func (c *comparison) compareGuests() (unread error) {
 		}
 	}
 	c.compareMemory(pairs)
+	c.compareCasualties()
 	return cmp.Or(c.compareFailovers(pairs), c.judgeHostCPUs(pairs), unread)
 }
 
@@ -72,33 +73,26 @@ func (c *comparison) compareStates(p guestPair) {
 	}
 }
 
-// causesOfStart returns what decides whether a guest can start on a node.
-func (c *comparison) causesOfStart(guest pve.Guest, issue forecast.Issue) (causes []cause) {
+// verdictOfStart returns the verdict of the change that causes an issue of a guest, or else of one of some other causes.
+func (c *comparison) verdictOfStart(guest pve.Guest, issue forecast.Issue, others ...cause) *engine.Decision {
+	var causes []cause
 	for _, n := range c.planned.Failover.Guests[guest.VMID].Needs {
 		if issue.Code == cluster.StorageMissing || issue.Code == cluster.LocalDisk {
 			causes = append(causes, cause{storageSettings, n.Storage()})
 		}
 	}
-	return append(causes, cause{guestSettings, guest.SID()})
+	return c.verdictFor(slices.Concat(causes, []cause{{guestSettings, guest.SID()}}, others)...)
 }
 
 // compareStarts refuses a plan after which a guest cannot start on its node. The guest would keep running, until its next start.
 func (c *comparison) compareStarts(p guestPair) error {
 	guest := p.after
-	if c.isNew[guest.SID()] {
-		return nil
-	}
-	if missing := c.after.NewlyMissingFeatures(guest, c.before); missing != nil {
-		c.refuseStart(guest, forecast.Issue{Code: cluster.CPUMissing, Fix: "choose a CPU type that the nodes support",
-			Text: fmt.Sprintf("the CPU of %s lacks %s", guest.Node, human.ShortList(missing))})
+	if issue, isNew := c.after.NewObstacle(guest, c.before, p.before); isNew {
+		c.refuseStart(c.verdictOfStart(guest, issue), guest, issue)
 		return nil
 	}
 
 	before, after := c.before.NextStart(p.before, guest.Node), c.after.NextStart(guest, guest.Node)
-	if issue, isNew := newObstacle(before, after); isNew {
-		c.refuseStart(guest, issue)
-		return nil
-	}
 	if len(after.Obstacles) > 0 {
 		c.debug("a guest cannot start, but not because of the plan", "guest", guest.SID(), "why", after.Obstacles[0].Text)
 	}
@@ -108,32 +102,25 @@ func (c *comparison) compareStarts(p guestPair) error {
 	return nil
 }
 
-func newObstacle(before, after forecast.Start) (_ forecast.Issue, found bool) {
-	for _, issue := range after.Obstacles {
-		if !slices.ContainsFunc(before.Obstacles, func(old forecast.Issue) bool { return old.Text == issue.Text }) {
-			return issue, true
-		}
+func (g *gate) refuseStart(v *engine.Decision, guest pve.Guest, issue forecast.Issue) {
+	if g.isNew[guest.SID()] {
+		v.Impacts = append(v.Impacts, impact(engine.CannotStart, guest, "cannot start: %s", issue.Text))
+	} else {
+		v.Impacts = append(v.Impacts, impact(engine.CannotStart, guest, "cannot start again: %s", issue.Text))
 	}
-	return forecast.Issue{}, false
-}
 
-func (c *comparison) refuseStart(guest pve.Guest, issue forecast.Issue) {
-	v := c.verdictFor(c.causesOfStart(guest, issue)...)
-	c.name(v, engine.CannotStart, guest, "cannot start again: %s", issue.Text)
-	switch {
-	case hasReason(v, issue.Code):
-	case issue.Code == cluster.StorageMissing:
+	switch issue.Code {
+	case cluster.StorageMissing:
 		v.Refusal.Add(issue.Code, "guests would lack a storage; keep it for them in the file, or first move these guests or their disks")
-	case issue.Code == cluster.BridgeMissing:
+	case cluster.BridgeMissing:
 		v.Refusal.Add(issue.Code, "%s has no such active bridge; correct the name, or add it under bridges: of each node, "+
 			"and run without --target", guest.Node)
+	case cluster.NotEnoughMemory:
+		v.Refusal = append(v.Refusal, operation.UnlessAccepted(g.Accept, cluster.AcceptMemory, issue.Code,
+			"the guest could not start with this memory; correct memory: in the file")...)
 	default:
-		v.Refusal.Add(issue.Code, "%s could not start again; %s", guest, issue.Fix)
+		v.Refusal.Add(issue.Code, "guests could not start; %s", issue.Fix)
 	}
-}
-
-func hasReason(v *engine.Decision, code cluster.Code) bool {
-	return slices.ContainsFunc(v.Refusal, func(r operation.Reason) bool { return r.Code == code })
 }
 
 // judgeMove names a guest that HA moves, and refuses to move it to where it cannot run.
@@ -154,9 +141,9 @@ func (c *comparison) judgeMove(p guestPair) error {
 	}
 
 	// The storages change first, and a migration needs them on both nodes.
-	issue, isNew := newObstacle(c.before.NextStart(guest, guest.Node), c.after.NextStart(guest, guest.Node))
+	issue, isNew := c.after.NewObstacle(guest, c.before, p.before)
 	if isNew && issue.Code == cluster.StorageMissing && !c.isNew[guest.SID()] && !c.live.IsOffline(guest.Node) {
-		c.refuseStart(guest, issue)
+		c.refuseStart(c.verdictOfStart(guest, issue), guest, issue)
 	}
 
 	for _, node := range targets {
@@ -165,6 +152,7 @@ func (c *comparison) judgeMove(p guestPair) error {
 		}
 		start := c.after.Move(guest, node)
 		for _, issue := range start.Obstacles {
+			c.name(v, engine.CannotStart, guest, "cannot start on %s: %s", node, issue.Text)
 			v.Refusal.Add(issue.Code, "%s could not run on %s: %s; %s", guest, node, issue.Text, issue.Fix)
 		}
 		if err := c.live.Failover.Nodes[node].Unread; err != nil && start.Unknown {
@@ -241,86 +229,4 @@ func (c *comparison) compareMemory(pairs []guestPair) {
 			"%s has too little free memory for %s; move other guests away first, or choose less memory or another node",
 			node, human.ShortList(names))...)
 	}
-}
-
-// compareFailovers names the HA guests that are less likely to start after the loss of their node. It refuses that, unless the file asks
-// for it with the state ignored or a restricted group.
-func (c *comparison) compareFailovers(pairs []guestPair) (unread error) {
-	var short []*engine.Decision // for the guests that lack only memory
-	moreShort := 0
-	for _, p := range pairs {
-		guest := p.after
-		before, wasProtected := c.before.FailoverOf(p.before)
-		after, isProtected := c.after.FailoverOf(guest)
-		if !guest.IsOn() || c.isNew[guest.SID()] {
-			continue
-		}
-		if !wasProtected {
-			if isProtected && !c.live.ha.manages(guest) {
-				c.judgeNewResource(guest, after)
-			}
-			continue
-		}
-		if !isProtected {
-			c.name(c.verdictFor(cause{guestResource, guest.SID()}), engine.NoFailover, guest, "has no failover any more, because HA ignores it")
-			continue
-		}
-
-		if lacksOnlyMemory(before) && after.Outcome == forecast.Starts {
-			moreShort--
-		}
-		if isOpen := after.Outcome == forecast.OutcomeUnknown && before.Outcome == forecast.Starts; isOpen && c.live.Failover.Unread != nil {
-			unread = fmt.Errorf("cannot check the failover of %s: %w", guest, c.live.Failover.Unread)
-		}
-		if !after.Outcome.IsWorseThan(before.Outcome) {
-			if after.Outcome != forecast.Starts {
-				c.debug("the failover of a guest is not certain, but the plan does not make it worse", "guest", guest.SID(), "after", after.Result())
-			}
-			continue
-		}
-
-		issue := after.Reasons[slices.IndexFunc(after.Reasons, func(i forecast.Issue) bool { return i.Code != cluster.FailoverUnknown })]
-		v := c.verdictFor(append(c.causesOfStart(guest, issue), causesOfMove(guest)...)...)
-		c.name(v, engine.NoFailover, guest, "loses its failover: if %s fails, it %s: %s", guest.Node, after.Outcome.Words(), issue.Text)
-		switch {
-		case issue.Code == cluster.NoAllowedNode:
-			c.debug("a guest loses its failover, as its rule in the file says", "guest", guest.SID())
-		case lacksOnlyMemory(after):
-			short = append(short, v)
-			moreShort++
-		case !hasReason(v, cluster.HAFailoverImpossible):
-			v.Refusal = append(v.Refusal, operation.UnlessAccepted(c.Accept, cluster.AcceptFailover, cluster.HAFailoverImpossible,
-				"HA guests would lose their failover; %s", issue.Fix)...)
-		}
-	}
-
-	// If memory is short in both states, the plan can only change which guest lacks it.
-	for _, v := range short {
-		if moreShort > 0 && !hasReason(v, cluster.NotEnoughMemory) {
-			v.Refusal = append(v.Refusal, operation.UnlessAccepted(c.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
-				"the other nodes would lack the memory for a failover; choose less memory, or stop other guests")...)
-		}
-	}
-	return unread
-}
-
-// judgeNewResource refuses to put a guest under HA whose disks no other node has. Without HA it starts again with its node. With HA, its
-// configuration moves to another node, where it fails until a person moves it back.
-func (c *comparison) judgeNewResource(guest pve.Guest, after forecast.Guest) {
-	i := slices.IndexFunc(after.Reasons, func(i forecast.Issue) bool { return i.Code == cluster.LocalDisk || i.Code == cluster.StorageMissing })
-	if i < 0 || after.Outcome != forecast.StaysOff {
-		return
-	}
-
-	v := c.verdictFor(cause{guestResource, guest.SID()})
-	c.name(v, engine.NoFailover, guest, "gets no failover: if %s fails, it %s: %s", guest.Node, after.Outcome.Words(), after.Reasons[i].Text)
-	v.Refusal = append(v.Refusal, operation.UnlessAccepted(c.Accept, cluster.AcceptFailover, cluster.HAFailoverImpossible,
-		"HA would move guests to nodes without their disks; use a shared storage or replication, or a restricted group")...)
-}
-
-func lacksOnlyMemory(g forecast.Guest) bool {
-	isOther := func(i forecast.Issue) bool {
-		return i.Code != cluster.NotEnoughMemory && i.Code != cluster.FailoverUnknown
-	}
-	return g.Outcome == forecast.MayNotStart && !slices.ContainsFunc(g.Reasons, isOther)
 }

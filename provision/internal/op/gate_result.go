@@ -1,6 +1,7 @@
 package op
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -22,6 +23,7 @@ type comparison struct {
 	changes  []engine.Change   // those of the question, and then the confirmed ones that follow
 	verdicts []engine.Decision // for the changes of the question
 	causes   map[cause]int     // indexes of changes
+	named    map[string]bool   // the texts of the impacts
 
 	live, planned configuration
 	before, after *forecast.Prospects
@@ -34,7 +36,7 @@ type configuration struct {
 	jobs          map[string]pve.BackupJob
 }
 
-// A cause is something that a change edits: a kind, and the name of a storage or a job, or the ID of a guest.
+// A cause is something that a change edits: a kind, and the name of a storage, a job or a pool, or the ID of a guest.
 type cause struct {
 	kind causeKind
 	name string
@@ -50,12 +52,17 @@ const (
 	guestPlacement
 	storageSettings
 	jobSettings
+	poolSettings
 )
 
-// changesGuests returns whether a change can alter where guests run, or whether they can start.
-func changesGuests(c engine.Change) bool {
-	e := c.Effect
-	return changesHA(c) || changesStorage(c) || e.Guest != nil && changesNeeds(*e.Guest)
+// changesGuests returns whether a change can alter where guests run, whether they can start, or what the loss of a node does to them.
+func (g *gate) changesGuests(c engine.Change) bool {
+	return changesHA(c) || changesStorage(c) || g.changesCopies(c) || c.Effect.Guest != nil && changesNeeds(*c.Effect.Guest)
+}
+
+// changesCopies returns whether a change can alter where Ceph has copies. New OSDs count only in a plan: in a run, some exist already.
+func (g *gate) changesCopies(c engine.Change) bool {
+	return c.Effect.Pool != nil || c.Effect.OSD != nil && g.Planned != nil
 }
 
 func changesBackups(c engine.Change) bool {
@@ -70,25 +77,25 @@ func changesHA(c engine.Change) bool {
 	return c.Effect.HAResource != nil || c.Effect.HAGroup != nil || c.Effect.HARule != nil
 }
 
-// changesNeeds returns whether an existing VM needs something else from its node. A new one stays off until a change of HA starts it.
+// changesNeeds returns whether a VM is new, or needs something else from its node.
 func changesNeeds(c engine.GuestChange) bool {
 	now, to := c.Now.Needs(""), c.To.Needs("")
 	isSame := now.CPUs == to.CPUs && now.CPUType == to.CPUType && slices.Equal(now.Needs, to.Needs) && c.Now.MemoryBytes() == c.To.MemoryBytes()
-	return c.Now.Rest != nil && !isSame
+	return c.Now.Rest == nil || !isSame
 }
 
 // judgeResult compares the cluster after all changes with the live one. Backups are data, so they are also compared if the cluster is not
 // in use.
 func (g *gate) judgeResult(verdicts []engine.Decision) error {
-	asksGuests := g.inUse && slices.ContainsFunc(g.Changes, changesGuests)
+	asksGuests := g.inUse && slices.ContainsFunc(g.Changes, g.changesGuests)
 	asksBackups := len(g.state.Guests) > 0 && slices.ContainsFunc(g.Changes, changesBackups)
 	if !asksGuests && !asksBackups {
 		g.debug("no change alters what guests need, or their backups", "inUse", g.inUse)
 		return nil
 	}
 
-	c := &comparison{gate: g, changes: slices.Concat(g.Changes, g.laterChanges()), verdicts: verdicts, causes: map[cause]int{}}
-	if err := c.readLive(asksGuests); err != nil {
+	c := &comparison{gate: g, changes: slices.Concat(g.Changes, g.laterChanges()), verdicts: verdicts, causes: map[cause]int{}, named: map[string]bool{}}
+	if err := c.readLive(); err != nil {
 		return g.unlessUnreadAccepted(err)
 	}
 	c.makeChanges()
@@ -122,26 +129,21 @@ func (g *gate) laterChanges() (later []engine.Change) {
 	return later
 }
 
-// readLive reads the configuration of the live cluster. Without withNeeds, it leaves out what guests need and nodes provide.
-func (c *comparison) readLive(withNeeds bool) (err error) {
+// readLive reads the configuration of the live cluster.
+func (c *comparison) readLive() (err error) {
 	if err := c.state.Unread[cluster.PartHA]; err != nil {
 		return err
 	}
 	live := configuration{State: c.state}
 	live.Guests = c.allGuests
-	live.Failover = &pve.Failover{}
 	if live.HA == nil {
 		live.HA = &pve.HA{}
 	}
 
-	if withNeeds {
-		err = c.readNeedsOfAll(&live.State)
-	} else {
-		live.Failover.Storages, err = From(c.Op, "", pve.Storages().ByName)
-	}
-	if err != nil {
+	if err := cmp.Or(c.readNeedsOfAll(&live.State), c.readCopies()); err != nil {
 		return err
 	}
+	c.checks.LocateQDevice(c.Ctx, &live.State)
 	if live.ha, err = c.readHA(); err != nil {
 		return err
 	}
@@ -149,16 +151,31 @@ func (c *comparison) readLive(withNeeds bool) (err error) {
 		return err
 	}
 
-	// A rule can prefer a node that the plan joins.
+	// A rule can prefer a node that the plan joins. Quorum is compared when the gate is asked again, with the new votes.
 	live.Nodes = slices.Clone(live.Nodes)
 	for _, change := range c.Planned {
 		if _, isMember := live.Node(change.Node); change.AddsNode && !isMember {
 			live.Nodes = append(live.Nodes, cluster.Node{Name: change.Node, Online: true})
 		}
+		if change.AddsNode || change.Step == "qdevice" {
+			live.Votes = nil
+		}
 	}
 	live.ha.writeTo(live.Failover)
 	c.live = live
 	return nil
+}
+
+// readCopies reads the pools of Ceph, and their rules if the changes can move copies.
+func (c *comparison) readCopies() (err error) {
+	if !c.state.Ceph.Runs() || !c.inUse {
+		return nil
+	}
+	if slices.ContainsFunc(c.changes, c.changesCopies) && !c.readLayout(&engine.Decision{}) {
+		c.debug("each node counts with one copy, because the rules of Ceph cannot be read") // the way of a new rule is refused then
+	}
+	c.state.Ceph.Pools, err = c.readPools()
+	return err
 }
 
 func (c *comparison) readNeedsOfAll(s *cluster.State) error {
@@ -211,12 +228,31 @@ func (c *comparison) makeChanges() {
 			c.noteCause(i, jobSettings, e.Job.ID)
 		case changesHA(change):
 			c.changeHA(i)
+		case c.changesCopies(change) && p.Ceph.Runs():
+			c.changeCeph(i)
 		}
 	}
-	c.noteCause(slices.IndexFunc(c.changes, func(c engine.Change) bool { return changesGuests(c) || changesBackups(c) }), anyChange, "")
+	c.noteCause(slices.IndexFunc(c.changes, func(e engine.Change) bool { return c.changesGuests(e) || changesBackups(e) }), anyChange, "")
 
 	p.setVMs(vms)
 	p.ha.writeTo(p.Failover)
+}
+
+// changeCeph makes a change of a pool, or adds an OSD, in the planned configuration.
+func (c *comparison) changeCeph(i int) {
+	ceph := *c.planned.Ceph
+	c.planned.Ceph = &ceph
+	if ceph.Layout != nil {
+		ceph.Layout = new(layoutAfter(*ceph.Layout, c.changes[i]))
+	}
+
+	ceph.Pools = slices.Clone(ceph.Pools)
+	for k, pool := range ceph.Pools {
+		if to := c.changes[i].Effect.Pool; to != nil && to.Now.Name == pool.Name {
+			ceph.Pools[k].Size, ceph.Pools[k].MinSize = cmp.Or(to.Size, pool.Size), cmp.Or(to.MinSize, pool.MinSize)
+			c.noteCause(i, poolSettings, pool.Name)
+		}
+	}
 }
 
 // noteCause records that a change edits something. The last change of the question counts, or else a later one.
@@ -243,10 +279,12 @@ func (c *comparison) verdictFor(causes ...cause) *engine.Decision {
 	return &c.verdicts[c.causes[cause{kind: anyChange}]]
 }
 
-// name adds an impact to a verdict. Nothing can harm a guest that the run creates, so such a guest is not named.
+// name adds an impact to a verdict, unless it has that already: the nodes that HA can choose for a guest often give the same answer. Nothing
+// can harm a guest that the run creates, so such a guest is not named.
 func (c *comparison) name(v *engine.Decision, kind engine.ImpactKind, guest pve.Guest, format string, args ...any) {
-	if !c.isNew[guest.SID()] {
-		v.Impacts = append(v.Impacts, impact(kind, guest, format, args...))
+	if i := impact(kind, guest, format, args...); !c.isNew[i.Guest] && !c.named[i.Text] {
+		c.named[i.Text] = true
+		v.Impacts = append(v.Impacts, i)
 	}
 }
 

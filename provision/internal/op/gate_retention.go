@@ -3,6 +3,7 @@ package op
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -43,10 +44,8 @@ func (b *backupComparison) compareHistories(p guestPair, before, after backupRun
 }
 
 func (b *backupComparison) refuseDeletion(v *engine.Decision) {
-	if !hasReason(v, backupsWouldBeDeleted) {
-		v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
-			"it keeps fewer backups than today; correct prune: in the file, where daily: keeps its days with any schedule")...)
-	}
+	v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
+		"it keeps fewer backups than today; correct prune: in the file, where daily: keeps its days with any schedule")...)
 }
 
 func historyText(h pve.BackupHistory) string {
@@ -127,17 +126,13 @@ func (b *backupComparison) judgeNextRuns(p guestPair, before, after backupRuns) 
 		v := b.verdictOfRuns(p, r)
 		if live, exists := b.live.Failover.Storages[r.Storage]; exists && live.Namespace != r.target.namespace {
 			b.name(v, engine.LosesBackups, p.after, "can lose backups that are on %s already, with %s", r.target, r.retention)
-			if !hasReason(v, backupsWouldBeDeleted) {
-				v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
-					"jobs prune the other namespace, whose backups cannot be listed yet; add it as a storage with another id, and give that to the jobs")...)
-			}
+			v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
+				"jobs prune the other namespace, whose backups cannot be listed yet; add it as a storage with another id, and give that to the jobs")...)
 			return true
 		}
 
 		if volumes := b.newlyDeleted(p.after, r, before); len(volumes) > 0 {
-			b.name(v, engine.LosesBackups, p.after, "loses %s on %s at the next run of job %s, with %s:",
-				human.Count(len(volumes), "backup"), r.target, r.ID, r.retention)
-			v.Impacts[len(v.Impacts)-1].Backups = volumes
+			nameBackups(v, p.after, r, volumes, "loses %s on %s at the next run of job %s, with %s:")
 			b.refuseDeletion(v)
 			loses = true
 		}
@@ -145,7 +140,10 @@ func (b *backupComparison) judgeNextRuns(p guestPair, before, after backupRuns) 
 	return loses
 }
 
-// judgeFirstJobs refuses a plan after which a job prunes stored backups of a guest that no job has pruned so far.
+// fewBackups is how many backups count as made by hand, and not as a history.
+const fewBackups = 3
+
+// judgeFirstJobs names the stored backups of a guest that a job begins to prune. It refuses that for more than a few.
 func (b *backupComparison) judgeFirstJobs(p guestPair, after backupRuns) {
 	for _, r := range after {
 		if r.retention.KeepsAll() || b.followsMove(p.after, r) {
@@ -164,11 +162,21 @@ func (b *backupComparison) judgeFirstJobs(p guestPair, after backupRuns) {
 		}
 
 		v := b.verdictOfRuns(p, r)
-		b.name(v, engine.LosesBackups, p.after, "has %s on %s that no job prunes, and job %s deletes them in time, with %s; protect those that must stay:",
-			human.Count(len(volumes), "backup"), r.target, r.ID, r.retention)
-		v.Impacts[len(v.Impacts)-1].Backups = volumes
-		b.refuseDeletion(v)
+		nameBackups(v, p.after, r, volumes, "has %s on %s that no job prunes, and job %s deletes them in time, with %s; protect those that must stay:")
+		if len(volumes) > fewBackups {
+			v.Refusal = append(v.Refusal, operation.UnlessAccepted(b.Accept, string(engine.LosesBackups), backupsWouldBeDeleted,
+				"the job would take over these backups; first protect them in Proxmox VE, or choose another storage")...)
+		}
 		return
+	}
+}
+
+// nameBackups adds the impact of a run that deletes volumes. format gets their number, and the target, the job and the retention of the run.
+func nameBackups(v *engine.Decision, guest pve.Guest, r backupRun, volumes []string, format string) {
+	i := impact(engine.LosesBackups, guest, format, human.Count(len(volumes), "backup"), r.target, r.ID, r.retention)
+	i.Backups = volumes
+	if n := len(v.Impacts); n == 0 || !reflect.DeepEqual(v.Impacts[n-1], i) {
+		v.Impacts = append(v.Impacts, i)
 	}
 }
 
@@ -204,6 +212,13 @@ func (b *backupComparison) mayHaveBackups(guest pve.Guest, r backupRun) bool {
 // A storageOnNode is a storage, with a node unless it is shared.
 type storageOnNode struct{ storage, node string }
 
+func placeOf(s pve.Storage, node string) storageOnNode {
+	if s.IsShared() {
+		node = ""
+	}
+	return storageOnNode{s.ID, node}
+}
+
 type listedBackups struct {
 	byGuest map[int][]pve.Backup
 	err     error
@@ -212,10 +227,7 @@ type listedBackups struct {
 // storedBackups returns the backups of a guest on a storage. It returns none if no node has the storage yet.
 func (b *backupComparison) storedBackups(guest pve.Guest, storage string) (_ []pve.Backup, isListed bool) {
 	s, exists := b.live.Failover.Storages[storage]
-	key := storageOnNode{storage: storage}
-	if !s.IsShared() {
-		key.node = guest.Node
-	}
+	key := placeOf(s, guest.Node)
 	if !exists || key.node != "" && !s.EnabledOn(key.node) {
 		return nil, true
 	}

@@ -1,18 +1,31 @@
 package op
 
 import (
+	"cmp"
+
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// judgeCards names a running VM whose network cards change, which Proxmox VE does at once.
-func (g *gate) judgeCards(c engine.Change, v *engine.Decision) error {
+// judgeVM refuses settings with which a VM starts on no node. It names a running VM whose cards change, which Proxmox VE does at once.
+func (g *gate) judgeVM(c engine.Change, v *engine.Decision) error {
 	vm := c.Effect.Guest
-	if vm == nil || vm.Now.Rest == nil {
+	if vm == nil {
 		return nil
 	}
 	guest, _ := g.state.Guest(vm.VMID)
+	guest = cmp.Or(guest, pve.Guest{VMID: vm.VMID, Kind: pve.KindVM, Name: vm.To.Name})
+	for _, fault := range vm.To.NewStartFaults(vm.Now) {
+		issue := forecast.Issue{Code: cluster.CPUMissing, Text: fault.Text, Fix: "correct the file, or first change the other setting by hand"}
+		if fault.OfMemory {
+			issue.Code = cluster.NotEnoughMemory
+		}
+		g.refuseStart(v, guest, issue)
+	}
+
 	for _, card := range vm.ChangedCards() {
 		if guest.IsOn() && vm.Now.Rest[card] != "" {
 			v.Impacts = append(v.Impacts, impact(engine.LosesNetwork, guest, "can lose its connections, because %s changes at once", card))
