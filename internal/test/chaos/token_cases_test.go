@@ -297,7 +297,7 @@ func TestATokenAsksNoOfflineNode(t *testing.T) {
 
 func TestMoreGuestsCostATokenFewRequests(t *testing.T) {
 	const counted = 5 * time.Minute // the last ones of a case
-	var requests [2]atomic.Int64
+	var requests, aboutVMs [2]atomic.Int64
 	// The slow facts of each node are due at the last instant. Without this wait, chance decides how many of their reads count.
 	awaitReads := func(*tokenRun) { synctest.Wait() }
 	var cases []tokenCase
@@ -306,8 +306,12 @@ func TestMoreGuestsCostATokenFewRequests(t *testing.T) {
 			for j := range 297 * i {
 				rowCluster{}.addGuest(r.world, r.nodes[j%3], false)
 			}
-			r.api.fault = func(*node, string) error {
-				if r.now > warmUp+tokenCaseLasts-counted {
+			r.api.fault = func(_ *node, request string) error {
+				switch {
+				case r.now <= warmUp+tokenCaseLasts-counted:
+				case isAboutVMs(request):
+					aboutVMs[i].Add(1)
+				default:
 					requests[i].Add(1)
 				}
 				return nil
@@ -321,5 +325,8 @@ func TestMoreGuestsCostATokenFewRequests(t *testing.T) {
 	t.Logf("%d and %d requests", few, many)
 	if few == 0 || many > few+3*int64(counted/time.Minute) {
 		t.Errorf("%s need %d requests with 3 guests, and %d with 300", counted, few, many)
+	}
+	if n := aboutVMs[1].Load(); n == 0 || n > 3*int64(counted/(15*time.Second)) {
+		t.Errorf("%s have %d requests about the inside of VMs, want up to 3 in 15 s", counted, n)
 	}
 }
