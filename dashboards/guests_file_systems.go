@@ -2,7 +2,7 @@ package dashboards
 
 // fileSystemRow shows what the agents of the VMs report.
 func fileSystemRow() Row {
-	return Row{Title: "File systems in VMs", Panels: []Panel{fileSystemTable(), unseenVMTable()}}
+	return Row{Title: "File systems in VMs", Collapsed: true, Panels: []Panel{fileSystemTable(), unseenVMTable()}}
 }
 
 // ofChosenVMs keeps the series of the chosen guests, and adds their names.
@@ -19,10 +19,10 @@ func fileSystemTable() Panel {
 
 	return table("File systems", "As the agent of each VM has last reported them: about hourly, and more often near a limit.",
 		guestKeys(Key{Label: "mountpoint", Title: "Mount point", example: "/var/lib/postgresql"}),
-		Column{Title: "Used", Expr: used, Unit: "percentunit", Bar: true},
-		Column{Title: "Size", Expr: by + bytes("size") + ofChosenVMs + `)`, Unit: "bytes"},
 		limitColumn(`2 * `+past("VMDiskFull")+"\nor "+past("VMDiskNearFull"), by+bytes("size")+ofChosenVMs+`)`,
 			Word{1, "near", orange, "VMDiskNearFull"}, Word{2, "full", red, "VMDiskFull"}),
+		Column{Title: "Used", Expr: used, Unit: "percentunit", Bar: true},
+		Column{Title: "Size", Expr: by + bytes("size") + ofChosenVMs + `)`, Unit: "bytes"},
 	).size(15, 10).none("No agent has reported a file system").descending("Limit").descending("Used").shows(WithHardware)
 }
 
