@@ -3,6 +3,7 @@ package pbs
 import (
 	"crypto/sha256"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -201,29 +202,81 @@ func TestAReadingCountsOnlyTheCompleteBackupsOfThisGuest(t *testing.T) {
 		c := NewClient(s.storage, tokensOf(t, "backup1", s.AddToken(tokenID, "/", "Audit")), s.pipe.Dial)
 		all, err := c.list(t.Context(), 100)
 		c.Close()
+		tt.want.history.start = tt.want.Oldest
 		if got := summarize(all, Guest{ID: pve.GuestID{Kind: pve.KindVM, VMID: 100}, Created: day(10)}); err != nil || got != tt.want {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}
 }
 
-func TestOnlyTheLossOfMostOfALongHistoryCounts(t *testing.T) {
-	history := func(count, days int) Reading {
-		now := time.Unix(1e9, 0)
-		return Reading{Count: count, Newest: now, Oldest: now.AddDate(0, 0, -days), at: now}
+// vm100 returns a function that reads the backups of the VM 100, and returns the reading after the last task.
+func (s *site) vm100(t *testing.T) func(task time.Time) Reading {
+	c := NewClient(s.storage, tokensOf(t, "backup1", s.AddToken(tokenID, "/", "Audit")), s.pipe.Dial)
+	w := newStorageWatch(s.storage, nil, slog.New(slog.DiscardHandler))
+	return func(task time.Time) Reading {
+		defer c.Close()
+		g := Guest{ID: pve.GuestID{Kind: pve.KindVM, VMID: 100}, Tasks: map[string]time.Time{"pbs": task}}
+		all, err := c.list(t.Context(), 100)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.note(g, all, nil)
+		return w.readings[g.ID]
 	}
+}
+
+func TestABackupWithoutDisksIsNeitherABackupNorMissing(t *testing.T) {
+	s := newSite(t, pbssim.V4)
+	s.Add(groupOf(100), pbssim.Snapshot{Time: time.Unix(2e5, 0), State: pbssim.Verified, HasNoDisks: true})
+
+	if r := s.vm100(t)(time.Unix(1e5, 0)); r.Count > 0 || !r.Verified.IsZero() || r.LacksTask() {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestOnlyTheLossOfMostOfAHistoryCounts(t *testing.T) {
+	type list = []pbssim.Snapshot
+	const hour, day = time.Hour, 24 * time.Hour
+	every := func(interval time.Duration, first, last time.Duration) (all list) {
+		for i := first; i <= last; i++ {
+			all = append(all, pbssim.Snapshot{Time: time.Unix(1e9, 0).Add(-i * interval)})
+		}
+		return all
+	}
+	protected := func(all list) list {
+		for i := range all {
+			all[i].IsProtected = true
+		}
+		return all
+	}
+	week, months := every(day, 0, 6), every(30*day, 1, 6)
+
 	for name, tt := range map[string]struct {
-		before, after Reading
-		lost          int
+		kept, removed, added list
+		lost                 int
 	}{
-		"a month is cut to two days":         {history(30, 29), history(3, 2), 27},
-		"hourly backups are thinned out":     {history(200, 90), history(20, 88), 0},
-		"the only monthly backup expires":    {history(4, 33), history(3, 2), 0},
-		"a weekly job keeps only the newest": {history(8, 7), history(1, 0), 0},
-		"the retention is halved":            {history(30, 29), history(15, 14), 0},
+		"a month is cut to two days":        {kept: every(day, 0, 2), removed: every(day, 3, 29), lost: 27},
+		"two weeks are cut to a day":        {kept: every(day, 0, 1), removed: every(day, 2, 14), lost: 13},
+		"half a year is cut to a week":      {kept: week, removed: months, lost: 6},
+		"a protected backup survives a cut": {kept: append(every(day, 0, 1), protected(every(day, 300, 300))...), removed: every(day, 2, 29), lost: 28},
+		"all are deleted":                   {removed: week, lost: 7},
+
+		"hourly backups are thinned out":     {kept: slices.Concat(week, months), removed: every(hour, 145, 700)},
+		"the only monthly backup expires":    {kept: every(day, 0, 2), removed: append(every(day, 3, 9), months[0])},
+		"a weekly job keeps only the newest": {kept: append(every(day, 0, 0), protected(every(day, 300, 300))...), removed: every(day, 1, 7)},
+		"the retention is halved":            {kept: every(day, 0, 14), removed: every(day, 15, 29)},
+		"the old backups get protected":      {kept: week, removed: months, added: protected(slices.Clone(months))},
 	} {
-		if tt.after.noteLoss(tt.before); tt.after.Lost != tt.lost {
-			t.Errorf("%s: %d are lost, want %d", name, tt.after.Lost, tt.lost)
+		s := newSite(t, pbssim.V4)
+		read := s.vm100(t)
+		lostWith := func(parts ...list) int {
+			s.Change(groupOf(100), func(list) list { return slices.Concat(parts...) })
+			return read(time.Time{}).Lost
+		}
+
+		got := []int{lostWith(tt.kept, tt.removed), lostWith(tt.kept, tt.added), lostWith(tt.kept, tt.added), lostWith(tt.kept, tt.removed)}
+		if want := []int{0, tt.lost, tt.lost, 0}; !slices.Equal(got, want) {
+			t.Errorf("%s: before, twice afterwards, and with the backups restored, %v are lost, want %v", name, got, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package pbs
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -14,6 +15,7 @@ type snapshot struct {
 	Time         int64  `json:"backup-time"` // when the node began to save the guest, by its clock
 	Size         *int64 `json:"size"`        // only if the server could read the manifest
 	Files        []file `json:"files"`
+	IsProtected  bool   `json:"protected"` // no prune job removes it
 	Verification struct {
 		State string `json:"state"` // ok or failed; "" if it was not verified
 	} `json:"verification"`
@@ -28,6 +30,12 @@ func (s snapshot) isComplete() bool { return slices.Contains(s.Files, file{"inde
 
 // isCorrupt reports whether a complete backup cannot be restored. The server records no verification if the manifest is damaged.
 func (s snapshot) isCorrupt() bool { return s.Size == nil || s.Verification.State == "failed" }
+
+// hasOnlyConfiguration reports whether an intact backup has no disk and no archive, as when each disk of a VM has backup=0.
+func (s snapshot) hasOnlyConfiguration() bool {
+	hasData := func(f file) bool { return !strings.HasSuffix(f.Name, ".blob") }
+	return s.Size != nil && !slices.ContainsFunc(s.Files, hasData)
+}
 
 // A Guest is a guest whose backups are read.
 type Guest struct {
@@ -61,7 +69,7 @@ func (g Guest) withOwnTasks() Guest {
 	return g
 }
 
-// A Reading sums up the complete backups of a guest on a storage. A time is zero if there is no such backup.
+// A Reading sums up the complete backups with data that a guest has on a storage. A time is zero if there is no such backup.
 type Reading struct {
 	Count          int
 	Newest, Oldest time.Time
@@ -74,13 +82,16 @@ type Reading struct {
 
 	Err error // if it is set, the other fields are unknown
 
-	at, lostAt time.Time
-	created    time.Time // of the Guest
-	task       time.Time // the start of the last task that had ended before the request
+	history     history
+	at, lostAt  time.Time
+	lostFrom    time.Time // the start of the history before the loss
+	created     time.Time // of the Guest
+	task        time.Time // the start of the last task that had ended before the request
+	withoutData time.Time // the newest backup that has only the configuration
 }
 
 // LacksTask reports whether the server lacks the backup of a task that had ended before it was asked.
-func (r Reading) LacksTask() bool { return r.Newest.Before(r.task) }
+func (r Reading) LacksTask() bool { return r.Newest.Before(r.task) && r.withoutData.Before(r.task) }
 
 // summarize returns the Reading for the backups with the VMID of a guest.
 func summarize(all []snapshot, g Guest) (r Reading) {
@@ -89,6 +100,7 @@ func summarize(all []snapshot, g Guest) (r Reading) {
 		ownType = "ct"
 	}
 
+	var own []snapshot
 	for _, s := range all {
 		at := time.Unix(s.Time, 0)
 		if !s.isComplete() || s.Type != "vm" && s.Type != "ct" {
@@ -98,7 +110,14 @@ func summarize(all []snapshot, g Guest) (r Reading) {
 			r.HasPredecessor = true
 			continue
 		}
+		if s.hasOnlyConfiguration() {
+			if at.After(r.withoutData) {
+				r.withoutData = at
+			}
+			continue
+		}
 
+		own = append(own, s)
 		r.Count++
 		if r.Count == 1 || at.Before(r.Oldest) {
 			r.Oldest = at
@@ -111,29 +130,6 @@ func summarize(all []snapshot, g Guest) (r Reading) {
 			r.Verified = at
 		}
 	}
+	r.history = newHistory(own, r.Newest)
 	return r
-}
-
-const (
-	// A history counts as lost if both its number of backups and its length shrink to this part or less. An ordinary prune job reduces
-	// only one of them so far: the number if it thins out hourly backups, and the length if a monthly backup expires.
-	lostHistoryPart = 4
-	// minLostHistory is longer than what collects between two runs of a weekly prune job that keeps few backups.
-	minLostHistory = 14 * 24 * time.Hour
-	lossLasts      = 24 * time.Hour
-)
-
-// noteLoss sets Lost by the reading before, which must be of the same guest and location.
-func (r *Reading) noteLoss(before Reading) {
-	length, lengthBefore := r.Newest.Sub(r.Oldest), before.Newest.Sub(before.Oldest)
-	hasShrunk := r.Count*lostHistoryPart <= before.Count && length*lostHistoryPart <= lengthBefore
-
-	switch {
-	case lengthBefore >= minLostHistory && hasShrunk:
-		r.Lost = before.Count - r.Count
-		r.lostAt = r.at
-	case r.at.Sub(before.lostAt) < lossLasts && r.Count < before.Lost:
-		r.Lost = before.Lost
-		r.lostAt = before.lostAt
-	}
 }

@@ -32,8 +32,10 @@ type Group struct {
 
 // A Snapshot is a backup.
 type Snapshot struct {
-	Time  time.Time
-	State State
+	Time        time.Time
+	State       State
+	IsProtected bool // no prune job removes it
+	HasNoDisks  bool // it has only the configuration of a VM
 }
 
 // Owner is the owner of all groups.
@@ -79,9 +81,19 @@ func (s *Server) Change(g Group, change func([]Snapshot) []Snapshot) {
 	slices.SortFunc(groups[g], func(a, b Snapshot) int { return a.Time.Compare(b.Time) })
 }
 
-// KeepLast removes all but the n newest backups of a group.
+// KeepLast removes all but the n newest backups of a group. As in a prune job, those that are protected stay and do not count.
 func (s *Server) KeepLast(g Group, n int) {
-	s.Change(g, func(all []Snapshot) []Snapshot { return all[max(len(all)-n, 0):] })
+	s.Change(g, func(all []Snapshot) (kept []Snapshot) {
+		for _, b := range slices.Backward(all) {
+			if b.IsProtected || n > 0 {
+				kept = append(kept, b)
+			}
+			if !b.IsProtected {
+				n--
+			}
+		}
+		return kept
+	})
 }
 
 // SetNewest sets the state of the newest backup of a group, if it has one.
@@ -168,7 +180,7 @@ func (s *Server) listSnapshots(token, store string, query url.Values) ([]item, e
 
 // newItem follows backup_info_to_snapshot_list_item. Without a manifest, it has only the names of the files.
 func newItem(g Group, b Snapshot) item {
-	i := item{Type: g.Type, ID: g.ID, Time: b.Time.Unix(), Owner: Owner}
+	i := item{Type: g.Type, ID: g.ID, Time: b.Time.Unix(), Owner: Owner, Protected: b.IsProtected}
 	config, disk := "qemu-server.conf.blob", "drive-scsi0.img.fidx"
 	if g.Type != "vm" {
 		config, disk = "pct.conf.blob", "root.pxar.didx"
@@ -191,6 +203,9 @@ func newItem(g Group, b Snapshot) item {
 
 	i.Comment = "guest " + g.ID
 	i.Files = []content{{config, "none", 412}, {disk, "none", 32 << 30}, {"index.json.blob", "none", 598}, {Name: "client.log.blob"}}
+	if b.HasNoDisks {
+		i.Files = slices.DeleteFunc(i.Files, func(f content) bool { return f.Name == disk })
+	}
 	for _, f := range i.Files {
 		i.Size += f.Size
 	}
