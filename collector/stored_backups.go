@@ -19,13 +19,12 @@ var (
 		"The newest backup of the guest on such a storage: 1 corrupt, 2 missing although its task was OK, 3 none, 4 only of an earlier guest "+
 			"with this ID, 6 unknown, 7 stored, 8 verified. Absent if no backup, task or job connects the two.", "id", "storage")
 	backupsStored = NewGauge(metricname.GuestBackupsStored,
-		"Complete backups of the guest there, without those of an earlier guest with this ID. Absent if that is unknown.", "id", "storage")
+		"Complete backups of the guest there, except those without disks or of an earlier guest with this ID. Absent if that is unknown.", "id", "storage")
 	backupNewest = NewGauge(metricname.GuestBackupNewestTimestamp, "Start of the newest of these backups.", "id", "storage")
 	backupOldest = NewGauge(metricname.GuestBackupOldestTimestamp, "Start of the oldest of these backups.", "id", "storage")
 	backupPassed = NewGauge(metricname.GuestBackupVerifiedTimestamp, "Start of the newest one that has passed its verification.", "id", "storage")
 	backupsLost  = NewGauge("quorate_guest_backups_lost",
-		"Backups that have disappeared between two readings, if that cut both their number and a history of two weeks or more to a quarter. "+
-			"Present for a day.", "id", "storage")
+		"Backups that have disappeared between two readings, if that was most of the history of the guest. Present for a day.", "id", "storage")
 	backupMissing = NewGauge("quorate_guest_backup_missing",
 		"1 if the backup of the guest's last task is missing, or with quorate_guest_backups_lost; then 0 for 10 minutes. "+
 			"It stays 1 while the server is not read. Absent for a template, and with the tag no-backup.", "id", "storage")
@@ -147,7 +146,9 @@ func judgeBackup(v pbs.StorageView, g pbs.Guest) (b judgedBackup) {
 	b.Newest = r.Newest
 	b.Oldest = r.Oldest
 	b.Verified = r.Verified
-	b.Lost = r.Lost
+	if !isSuperseded {
+		b.Lost = r.Lost
+	}
 	switch {
 	case r.LacksTask() && !isSuperseded:
 		b.State = cluster.BackupMissing
@@ -166,7 +167,7 @@ func judgeBackup(v pbs.StorageView, g pbs.Guest) (b judgedBackup) {
 	// After a restart, the task of an open fault is not known at first. A new task is not read at first.
 	hasLastBackup := !task.IsZero() && !r.Newest.Before(task)
 	switch {
-	case b.State == cluster.BackupMissing, r.Lost > 0 && !isSuperseded:
+	case b.State == cluster.BackupMissing, b.Lost > 0:
 		b.missing = watch.Fails
 	case !hasLastBackup && !isSuperseded && b.State != cluster.BackupOfPredecessor:
 		b.missing = watch.Excused

@@ -282,3 +282,29 @@ func TestWithATokenThePageSaysWhatIsKnownAboutEachBackup(t *testing.T) {
 		s.wantAlerts("")
 	})
 }
+
+func TestThePageAndTheAlertAgreeAboutBackupsThatWereRemovedAtOnce(t *testing.T) {
+	testkit.Slow(t)
+	synctest.Test(t, func(t *testing.T) {
+		// The VM 105 has no job for the server, and is saved to another storage now.
+		s := newTokenSite(t)
+		must(t, s.cluster.AddVM(pvesim.Guest{VMID: 105, Node: 1, Name: "moved"}))
+		for day := range 30 {
+			s.server.Add(groupOf(105), pbssim.Snapshot{Time: time.Now().AddDate(0, 0, -day-5)})
+		}
+		log := backupLog(105)
+		log[0] = "INFO: starting new backup job: vzdump 105 --storage nas"
+		s.cluster.AddTask(1, "vzdump", "105", "root@pam", "OK", 20*time.Minute, time.Minute, log...)
+
+		s.hasToken.Store(true)
+		s.start(nil)
+		s.run(2 * time.Minute)
+		s.server.KeepLast(groupOf(100), 1)
+		s.server.KeepLast(groupOf(105), 1)
+		time.Sleep(time.Hour)
+		s.run(2 * time.Minute)
+
+		s.wantAlerts("Missing qemu/100")
+		s.wantPage(`vm:100 \(mail\) pve1 yes verified, [^v]* 20 backups removed at once`, `vm:105 \(moved\) pve1 none task OK`)
+	})
+}
