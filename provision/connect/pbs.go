@@ -24,6 +24,18 @@ type backupServers struct {
 
 func (b backupServers) names() []pbs.Server { return slices.Sorted(maps.Keys(b.storages)) }
 
+// idOn returns the ID of the saved token of a server, or else of the one that the user is asked to create.
+func (b backupServers) idOn(server pbs.Server) string { return cmp.Or(b.tokens[server].ID, b.newID) }
+
+// parseToken reads a token for a server, or only its value.
+func (b backupServers) parseToken(server pbs.Server, text string) (pbs.Token, error) {
+	text = strings.Trim(text, " \t\"'")
+	if !strings.Contains(text, "!") {
+		text = b.idOn(server) + "=" + text
+	}
+	return pbs.ParseToken(text)
+}
+
 // readPBSTokens returns the tokens that an instance has.
 func (r *Run) readPBSTokens(i instance) (pbs.Tokens, error) {
 	file := i.resolve(cmp.Or(i.flags.value(flagPBSTokens), pbsTokensName))
@@ -86,14 +98,14 @@ func (r *Run) findBackupServers(ctx context.Context, t *target) (b backupServers
 // givenPBSTokens returns the tokens in the user's file, or asks for the token of each server.
 func (r *Run) givenPBSTokens(ctx context.Context, b backupServers) (pbs.Tokens, error) {
 	if r.PBSTokenFile != "" {
-		return r.readGivenPBSTokens(b.names())
+		return r.readGivenPBSTokens(b)
 	}
 
 	tokens := pbs.Tokens{}
 	for _, server := range b.names() {
-		id, empty := b.newID, "skips this server"
-		if old, exists := b.tokens[server]; exists {
-			id, empty = old.ID, "keeps the saved one"
+		id, empty := b.idOn(server), "skips this server"
+		if _, exists := b.tokens[server]; exists {
+			empty = "keeps the saved one"
 		} else {
 			r.report(b.instructions(server))
 		}
@@ -102,21 +114,18 @@ func (r *Run) givenPBSTokens(ctx context.Context, b backupServers) (pbs.Tokens, 
 		if err != nil {
 			return nil, err
 		}
-		if text = strings.Trim(text, " \t\"'"); text == "" {
+		if strings.TrimSpace(text) == "" {
 			continue
 		}
-		if !strings.Contains(text, "!") {
-			text = id + "=" + text
-		}
-		if tokens[server], err = pbs.ParseToken(text); err != nil {
+		if tokens[server], err = b.parseToken(server, text); err != nil {
 			return nil, usage(fmt.Sprintf("the token of %s: %v", server, err))
 		}
 	}
 	return tokens, nil
 }
 
-// readGivenPBSTokens reads the user's file. With one server, the file need not name it.
-func (r *Run) readGivenPBSTokens(servers []pbs.Server) (pbs.Tokens, error) {
+// readGivenPBSTokens reads the user's file. With one server, the value of its token is enough.
+func (r *Run) readGivenPBSTokens(b backupServers) (pbs.Tokens, error) {
 	if _, err := pbs.ParseToken(r.PBSTokenFile); err == nil {
 		return nil, usage("--pbs-token-file takes the name of a file: write the token into one, or use --ask-pbs-token")
 	}
@@ -125,7 +134,8 @@ func (r *Run) readGivenPBSTokens(servers []pbs.Server) (pbs.Tokens, error) {
 		return nil, fmt.Errorf("read the token of Proxmox Backup Server: %w", err)
 	}
 
-	if token, err := pbs.ParseToken(strings.Join(textfile.Lines(data), " ")); err == nil && len(servers) == 1 {
+	servers := b.names()
+	if token, err := b.parseToken(servers[0], strings.Join(textfile.Lines(data), " ")); err == nil && len(servers) == 1 {
 		return pbs.Tokens{servers[0]: token}, nil
 	}
 	tokens, err := pbs.ParseTokens(r.PBSTokenFile, data)

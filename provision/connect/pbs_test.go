@@ -88,6 +88,15 @@ func TestTheSavedOutputOfTheCommandIsATokenFile(t *testing.T) {
 	wantText(t, w.read(pbsTokensFile), address+" quorate-lab1@pbs!audit=")
 }
 
+func TestTheValueAloneIsATokenFile(t *testing.T) {
+	w := newWorld(t)
+	server, address := w.addBackupServer("pbs")
+	secret := strings.Split(w.runOnServer(server, w.connect(w.host(1))), `"`)[7]
+
+	must(t, w.attempt(w.runWithPBSFile("\ufeff"+secret+"\r\n"), (*Run).Connect)())
+	wantText(t, w.read(pbsTokensFile), address+" quorate-lab1@pbs!audit="+secret+"\n")
+}
+
 func TestEachServerGetsOnlyItsOwnToken(t *testing.T) {
 	w := newWorld(t)
 	first, firstAddress := w.addBackupServer("pbs")
