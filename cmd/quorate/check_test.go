@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
@@ -15,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 func TestCheckOfAPrometheusThatDoesNotAnswer(t *testing.T) {
@@ -70,6 +73,29 @@ func TestEachTokenServiceIsCheckedWithItsOwnFiles(t *testing.T) {
 		`ok +service .*ok +Proxmox VE's API +1 nodes.*\nquorate@pve: \d+ ok, 0 failed`)
 	if err != nil || code != exitVerify || !want.MatchString(out.String()) || strings.Contains(out.String(), "s3cret") {
 		t.Errorf("exit code %d, %v:\n%s", code, err, &out)
+	}
+}
+
+func TestTheAuditGetsTheMetricsOfEachTokenServiceThatAnswers(t *testing.T) {
+	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, metricname.ScrapeCollectorSuccess+`{collector="pve"} 1`)
+		fmt.Fprintln(w, metricname.GuestBackupState+`{id="qemu/100",storage="pbs"} 8`)
+	}))
+	defer exporter.Close()
+
+	good, bad := t.TempDir(), t.TempDir()
+	inDirWith(t, map[string]string{
+		good + "/flags": "--web.listen-address=" + exporter.Listener.Addr().String(),
+		bad + "/flags":  "--pve.ulr=pve1",
+		"here":          "",
+	})
+
+	all := localMetrics(t.Context(), []check.TokenService{{Dir: bad}, {Dir: good}})
+	if len(all) != 1 || !all[0].Is(metricname.GuestBackupState, 8) {
+		t.Errorf("got %v", all)
+	}
+	if _, err := os.Stat("here"); err != nil {
+		t.Errorf("the working directory has changed: %v", err)
 	}
 }
 

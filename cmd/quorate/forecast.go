@@ -50,18 +50,18 @@ func runAudit(ctx context.Context, cluster *operation.Cluster) (*audit.Report, e
 	if err != nil {
 		return nil, err
 	}
-	return audit.Run(ctx, cluster, report.State(), localMetrics(ctx)...)
+	return audit.Run(ctx, cluster, report.State(), localMetrics(ctx, check.TokenServices(ctx, check.TokenServicesDir))...)
 }
 
 // localMetrics returns the metrics of the exporters with only a token that run on this machine. It changes the working directory for a
 // moment, because their flags have relative paths.
-func localMetrics(ctx context.Context) (all []collector.MetricSet) {
+func localMetrics(ctx context.Context, services []check.TokenService) (all []collector.MetricSet) {
 	before, err := os.Getwd()
 	if err != nil {
 		return nil
 	}
 
-	for _, s := range check.TokenServices(ctx, check.TokenServicesDir) {
+	for _, s := range services {
 		if os.Chdir(s.Dir) != nil {
 			continue
 		}
