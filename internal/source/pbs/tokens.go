@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/textfile"
@@ -45,7 +47,8 @@ func parseServer(text string) (_ Server, isValid bool) {
 
 	host, port := s.hostAndPort()
 	_, err := strconv.ParseUint(port, 10, 16)
-	return s, err == nil && (hostForm.MatchString(host) || net.ParseIP(host) != nil)
+	isSecret := uuid.Validate(host) == nil // the name of a server is printed
+	return s, err == nil && !isSecret && (hostForm.MatchString(host) || net.ParseIP(host) != nil)
 }
 
 // A Token is an API token of a server.

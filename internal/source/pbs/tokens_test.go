@@ -30,7 +30,7 @@ func TestAMistakeInATokenFileNamesItsLineAndNoSecret(t *testing.T) {
 	const good = "pbs quorate@pbs!audit=" + secret + "\n"
 	for _, line := range []string{
 		"quorate@pbs!audit=" + secret, "other " + secret, "quorate@pbs!audit=" + secret + " other", "other quorate@pbs!audit " + secret,
-		"other:port quorate@pbs!audit=" + secret, "other/path quorate@pbs!audit=" + secret, good,
+		"other:port quorate@pbs!audit=" + secret, "other/path quorate@pbs!audit=" + secret, secret + " quorate@pbs!audit=x", good,
 	} {
 		_, err := ParseTokens("file", []byte(good+line))
 		if err == nil || !strings.HasPrefix(err.Error(), "file, line 2: ") || strings.Contains(err.Error(), secret) {
