@@ -13,9 +13,14 @@ const (
 
 func gapCases() (all []shapeCase) {
 	for _, c := range restartCases() {
+		// An exporter that is away for the long wait of another alert misses the failover. GuestDown then reports the guest.
+		c.alerts = where(c.alerts, func(alert string) bool { return alert != "HAFailoverFailed" })
 		all = append(all, shapeCase{restartCase: c, isInCI: slices.Contains(c.alerts, "GuestDown")})
 	}
-	return all
+
+	failover := restartCaseNamed("a node loses power, and a failover fails", "NodeDown", "HAFailoverFailed")
+	failover.name = "a failover fails"
+	return append(all, shapeCase{restartCase: failover})
 }
 
 // checkGaps checks that a held value starts no alert. When an alert is pending, the exporters are away for longer than its wait.

@@ -62,7 +62,7 @@ func worseningOutageCases() []shapeCase {
 
 // With the package, each critical problem that stays on a page for problemLasts needs a critical alert of the core.
 func TestTheCoreHasACriticalAlertForEachOutageOnThePages(t *testing.T) {
-	testkit.ReleaseOnly(t)
+	testkit.Slow(t)
 	t.Parallel()
 
 	// These are critical because the next failure is an outage.
