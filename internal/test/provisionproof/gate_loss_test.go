@@ -166,3 +166,9 @@ func TestAVMWithItsMACAddressInTheFileCanBeRenamed(t *testing.T) {
 	withMAC("BC:24:11:00:02:00")
 	expect(t, w, withPreflight(applyYes("")), operation.ExitOK, "name mail → post")
 }
+
+func TestARunThatAddsAFailoverDoesNotStopAtItsJob(t *testing.T) {
+	w := busyWorld(t, pvesim.V93, "all: true", "vmids: [100]", ", ha: {state: started, group: web}", "")
+	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve1")
+	expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) is not backed up after a failover")
+}

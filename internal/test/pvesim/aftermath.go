@@ -168,12 +168,13 @@ func (c *Cluster) failOver(g *guestConf, r *object, free map[*node]int64, arrive
 }
 
 // resetsAfterALoss reports whether the watchdog resets a node after the loss of another one: it has a started HA guest, and no quorum then.
+// A quorum device would vote for the nodes that are left.
 func (c *Cluster) resetsAfterALoss(n *node) bool {
 	isArmed := slices.ContainsFunc(c.live.sortedGuests(), func(g *guestConf) bool {
 		r := c.live.find(haResources, g.sid())
 		return g.node == n && r != nil && wantsRunning(r)
 	})
-	return isArmed && slices.ContainsFunc(n.mates(), func(lost *node) bool {
+	return isArmed && c.qdevice == "" && slices.ContainsFunc(n.mates(), func(lost *node) bool {
 		left := map[int]bool{}
 		for _, m := range n.mates() {
 			left[m.id] = m != lost

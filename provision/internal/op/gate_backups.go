@@ -170,7 +170,7 @@ func (b *backupComparison) unsavedOn(p *forecast.Prospects, guest pve.Guest, job
 func (b *backupComparison) judgeFailoverEnd(p guestPair, nodes []string, runs backupRuns) {
 	v := b.verdictOfRuns(p, runs...)
 	b.name(v, engine.NoBackup, p.after, "is not backed up after a failover to %s", human.Either(nodes))
-	if b.before.FailoverOf(p.before).Target != "" {
+	if b.before.FailoverOf(p.before).Target != "" && b.Planned != nil { // in a run, an earlier step can have added the failover
 		b.refuseEnd(v)
 	}
 }
