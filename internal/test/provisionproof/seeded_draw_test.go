@@ -395,6 +395,10 @@ func drawSeededCase(seed uint64) seededCase {
 	if c.trouble != nil && c.trouble.midRun && r.IntN(3) == 0 {
 		c.moment = inTheRun
 	}
+	if c.moment == inTheRun && c.trouble.name == "the VM is stopped" && !c.shape.HA && edit.step == "ha" {
+		// HA starts a guest that is stopped in the instant of the write that adds its resource. The API has no write with a condition.
+		c.moment = afterThePlan
+	}
 
 	if r.IntN(5) < 2 {
 		c.target = []string{edit.step}
