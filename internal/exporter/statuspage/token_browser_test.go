@@ -124,7 +124,7 @@ func TestBrowserKeepsALossOfQuorumWithAToken(t *testing.T) {
 		b.Expect(inColor("h1", red), "lab: NOT HEALTHY")
 		b.Draw("token/no-answer-" + device)
 		wantParts(t, b.FirstScreen(), "no node answers", "vm:100 (mail)", "Last known state, at 02:04:00", "no node that answers has quorum")
-		b.Expect(runbooksOf("header li, .past div")+".slice(2, 4)", "ClusterUnreachable,ClusterQuorumLost")
+		b.Expect(runbooksOf("header li, .past div")+".slice(1, 3)", "ClusterUnreachable,ClusterQuorumLost")
 		b.Expect(statuspage.Texts("main .ok:not(figcaption *)"), "")
 		b.CheckTabs("token-no-answer-"+device, "Overview,Nodes,Guests,Storages,Pools,OSDs,Backups,Hardware")
 	}
