@@ -30,6 +30,12 @@ type FileSystem struct {
 // Share returns the used share, from 0 to 1.
 func (f FileSystem) Share() float64 { return float64(f.Used) / float64(f.Size) }
 
+// hasSpaceOf reports whether two paths on one device show the same space. A guest can write between the two measurements, and a directory
+// with a quota has a size of its own.
+func (f FileSystem) hasSpaceOf(other FileSystem) bool {
+	return max(f.Size-other.Size, other.Size-f.Size, f.Used-other.Used, other.Used-f.Used) <= f.Size/100
+}
+
 // An AgentState is what a request shows about the agent of a VM. Its value is saved.
 type AgentState string
 
@@ -124,15 +130,23 @@ func isAlwaysFull(fsType string) bool {
 
 // parseFileSystems reads the result of guest-get-fsinfo. If there are too many, it keeps the fullest.
 func parseFileSystems(result []byte) (all []FileSystem, isList bool) {
-	var rows []struct {
+	type agentRow struct {
+		Device     string   `json:"name"`
 		MountPoint string   `json:"mountpoint"`
 		Type       string   `json:"type"`
 		Used       Measured `json:"used-bytes"`
 		Size       Measured `json:"total-bytes"`
 	}
+	var rows []agentRow
 	if json.Unmarshal(result, &rows) != nil {
 		return nil, false
 	}
+
+	// The agent lists each bind mount and each subvolume of btrfs. Of these, the shortest path stands for the file system.
+	slices.SortFunc(rows, func(a, b agentRow) int {
+		return cmp.Or(len(a.MountPoint)-len(b.MountPoint), strings.Compare(a.MountPoint, b.MountPoint))
+	})
+	firstOfDevice := map[string]FileSystem{}
 
 	const maxSize = 1 << 62
 	fullest := map[string]FileSystem{}
@@ -144,6 +158,13 @@ func parseFileSystems(result []byte) (all []FileSystem, isList bool) {
 		}
 
 		f := FileSystem{Used: int64(row.Used.V), Size: int64(row.Size.V)}
+		switch first, isListed := firstOfDevice[row.Device]; {
+		case isListed && first.hasSpaceOf(f):
+			continue
+		case !isListed && row.Device != "":
+			firstOfDevice[row.Device] = f
+		}
+
 		f.MountPoint = nameFromGuest(row.MountPoint, maxMountPointLength)
 		f.Type = nameFromGuest(row.Type, maxTypeLength)
 		if other, isTwice := fullest[f.MountPoint]; !isTwice || f.Share() > other.Share() {

@@ -114,3 +114,23 @@ func TestEachLockButHibernationHasALimitOfTime(t *testing.T) {
 		}
 	}
 }
+
+func TestAFileSystemWithSeveralMountPointsIsKeptOnce(t *testing.T) {
+	row := func(device, mountPoint string, used, size int) string {
+		return fmt.Sprintf(`{"name":%q,"mountpoint":%q,"type":"btrfs","used-bytes":%d,"total-bytes":%d}`, device, mountPoint, used, size)
+	}
+	rows := []string{row("sdb1", "/data", 9900, 10000), row("sdc1", "/srv", 5000, 10000), row("sdc1", "/srv/quota", 99, 100)}
+	for i := range pve.MaxFileSystems {
+		rows = append(rows, row("sda2", fmt.Sprint("/var/lib/pods/", i), 9950+i, 10000+i)) // the guest writes meanwhile
+	}
+	rows = append(rows, row("sda2", "/", 9950, 10000), row("sda2", "/home", 9950, 10000))
+
+	_, all, err := pve.ReadFileSystems(t.Context(), agentAnswers{"get-fsinfo": "[" + strings.Join(rows, ",") + "]"}, pve.Guest{})
+	var got []string
+	for _, f := range all {
+		got = append(got, f.MountPoint)
+	}
+	if want := []string{"/", "/data", "/srv", "/srv/quota"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q and %v, want %q", got, err, want)
+	}
+}

@@ -2,6 +2,7 @@ package pvesim
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -109,8 +110,9 @@ func agentFileSystems(q *call) any {
 		all = []FileSystem{{MountPoint: "/", Type: "ext4", Used: 8 << 30 * 4 / 10, Size: 8 << 30}}
 	}
 	rows := list{}
-	for _, f := range all {
-		rows = append(rows, obj{"name": "sda1", "mountpoint": f.MountPoint, "type": f.Type, "used-bytes": f.Used, "total-bytes": f.Size, "disk": list{}})
+	for i, f := range all {
+		device := "sda" + strconv.Itoa(i+1)
+		rows = append(rows, obj{"name": device, "mountpoint": f.MountPoint, "type": f.Type, "used-bytes": f.Used, "total-bytes": f.Size, "disk": list{}})
 	}
 	return obj{"result": rows}
 }
