@@ -57,7 +57,7 @@ func mayInclude(t watch.NodeTask, g Guest) bool { return t.ID == "" || t.ID == s
 
 // A failedThaw is the last one that the log of a backup has shown for a VM.
 type failedThaw struct {
-	Task    time.Time     `json:"task"`              // the start of that backup
+	Task    time.Time     `json:"task"`              // the start of that backup, or a later time up to which no backup has left the VM frozen
 	FoundAt time.Duration `json:"foundAt,omitempty"` // 0 once the VM has written, or its agent has said that it is not frozen
 }
 
@@ -139,9 +139,25 @@ func (v *vm) judgeFailedThaw(mayAsk bool) {
 }
 
 // noteWrite ends a freeze of which the agent is no witness. With swap or ZFS, a frozen VM can write too.
-func (v *vm) noteWrite() {
+func (v *vm) noteWrite(now time.Time) {
 	if v.Stuck == pve.StuckFrozen && v.FrozenSince == 0 {
 		v.Stuck = ""
 	}
 	v.Thaw.FoundAt = 0
+
+	// Its job can go on for hours, and the VM can become idle meanwhile.
+	if v.backupAt.After(v.Thaw.Task) && now.Sub(v.backupAt) > thawDoubt {
+		v.Thaw.Task = v.backupAt
+	}
+}
+
+// followBackup takes whether the VM has the lock of a backup.
+func (v *vm) followBackup(isLocked bool, now time.Time) {
+	if isLocked && !v.isInBackup && v.Thaw.FoundAt == 0 {
+		v.Thaw.Task = time.Time{} // this task can have begun earlier, and waited for the last one
+	}
+	if isLocked {
+		v.backupAt = now
+	}
+	v.isInBackup = isLocked
 }

@@ -2,7 +2,6 @@ package guestwatch
 
 import (
 	"cmp"
-	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -29,6 +28,8 @@ type hold struct {
 	// Limit is 0 if the guest need not run.
 	Limit   time.Duration `json:"limit,omitempty"`
 	IsStuck bool          `json:"stuck,omitempty"`
+
+	lastSeenAt time.Time
 }
 
 // A pastState is that of a guest before its hold. Its value is saved.
@@ -47,14 +48,21 @@ func (known *guest) followHold(g Guest, n Node, now time.Time) {
 
 	h := &known.Hold
 	hasOtherTask := task.UPID != "" && h.Task != "" && task.UPID != h.Task
-	if !h.SeenAt.IsZero() && (!isHeld || lock != h.Lock || hasOtherTask) {
+	isOther := h.SeenAt.IsZero() || lock != h.Lock || hasOtherTask
+	hasNoGap := now.Sub(h.lastSeenAt).Abs() < lockDelay
+	switch {
+	case !isHeld:
 		known.endHold(g, now)
-	}
-	if isHeld && h.SeenAt.IsZero() {
+	case isOther && hasNoGap && h.IsStuck:
+		h.Lock = lock
+	case isOther && hasNoGap:
+		*h = hold{Lock: lock, SeenAt: now, Since: now, Before: h.Before}
+	case isOther:
 		*h = hold{Lock: lock, SeenAt: now, Since: now, Before: known.stateBefore(now)}
 	}
 
 	if isHeld {
+		h.lastSeenAt = now
 		h.Task = cmp.Or(task.UPID, h.Task)
 		known.judgeHold(g, n, task, now)
 	}
@@ -77,22 +85,18 @@ func holdOf(g Guest, n Node) (lock pve.GuestLock, isHeld bool) {
 	return g.Lock, true
 }
 
-// lockingTask returns the running task of a guest, or else the oldest backup of several guests if it has the lock of a backup.
-func lockingTask(g Guest, n Node) (found watch.RunningTask) {
+// lockingTask returns the oldest running task that can have the lock of a guest. A node runs one backup at a time, and the later ones wait.
+func lockingTask(g Guest, n Node) watch.RunningTask {
 	if n.Tasks == nil || !g.Lock.IsSet() {
-		return found
+		return watch.RunningTask{}
 	}
 	for _, t := range n.Tasks.RunningTasks {
 		isBackup := t.Type.Effect() == pve.BacksUp
-		switch {
-		case isBackup != g.Lock.IsOfBackup():
-		case t.ID == strconv.Itoa(g.VMID):
+		if isBackup == g.Lock.IsOfBackup() && mayInclude(t.NodeTask, g) && (isBackup || t.ID != "") {
 			return t
-		case isBackup && t.ID == "" && found.UPID == "":
-			found = t
 		}
 	}
-	return found
+	return watch.RunningTask{}
 }
 
 func (known *guest) stateBefore(now time.Time) pastState {

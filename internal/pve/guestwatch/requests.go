@@ -183,11 +183,11 @@ func (w *Watch) askAgent(ctx context.Context, api pve.API, one request) (err err
 	}
 
 	switch {
+	case state == pve.AgentNone, state == "" && pve.IsKind(err, pve.Forbidden):
+		v.noteStoppedAgent()
 	case err != nil:
 	case state.Answers():
 		v.noteAnswer(state)
-	case state == pve.AgentNone:
-		v.noteStoppedAgent()
 	default:
 		if excuse := v.noteSilence(balloon, w.now()); excuse != "" {
 			w.log.Debug("a VM whose agent no longer answers does not count as hanging", "guest", one.guest.SID(), "reason", excuse)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
+	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -257,5 +259,92 @@ func TestOnlyAVMThatMustRunIsStuckInItsSleep(t *testing.T) {
 		s.Halt(100, "suspended")
 		s.play(3 * time.Minute)
 		want(t, "the VM", s.stuck(), wanted)
+	}
+}
+
+func TestAFailedThawIsOverOnceTheVMHasWrittenAfterItsBackup(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	s.SetConfig(100, "tags", "no-agent")
+	backUp := func() {
+		s.SetLock(100, "backup")
+		s.play(time.Minute)
+		s.SetLock(100, "")
+	}
+
+	s.beginBackup(0, 0, failedThaw()...)
+	first := s.tasks.RecentBackups
+	s.scrape()
+	s.beginBackup(0, 0, failedThaw()...) // it waits for the first
+	second := s.tasks.RecentBackups
+	s.tasks.RecentBackups = first
+
+	backUp()
+	s.play(5 * time.Minute)
+	s.SetInside(100, pvesim.Idle)
+	s.play(6 * time.Minute)
+	s.restart()
+	s.play(6 * time.Minute)
+	want(t, "it was stuck while the job saved other guests", s.wasStuck, false)
+
+	first[0].End = s.Now()
+	s.tasks.RecentBackups = append(first, second...)
+	s.SetInside(100, pvesim.Working)
+	s.play(time.Minute)
+	backUp()
+	s.SetInside(100, pvesim.Frozen)
+	s.play(faultDelay)
+	want(t, "after the job that has waited", s.stuck(), pve.StuckFrozen)
+}
+
+func TestAFreezeEndsWithAWriteIfItsAgentCanNoLongerBeAsked(t *testing.T) {
+	for name, change := range map[string]func(*site){
+		"the tag":      func(s *site) { s.SetConfig(100, "tags", "no-agent") },
+		"the flag":     func(s *site) { s.mode = guestwatch.Off; s.restart() },
+		"the option":   func(s *site) { s.SetConfig(100, "agent", "") },
+		"no privilege": func(s *site) { s.Inject(pvesim.Rule{Path: "/nodes/*/qemu/*/agent/*", Status: 403}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, pvesim.Options{})
+			s.play(2 * time.Minute)
+			s.SetInside(100, pvesim.Frozen)
+			s.play(faultDelay)
+			change(s)
+			s.play(3 * time.Minute)
+			want(t, "before the thaw", s.stuck(), pve.StuckFrozen)
+
+			s.SetInside(100, pvesim.Working)
+			s.play(time.Minute)
+			want(t, "after the thaw", s.stuck(), "")
+		})
+	}
+}
+
+func TestAGuestStaysStuckUntilItRuns(t *testing.T) {
+	for name, change := range map[string]func(*site){
+		"a backup of only this guest waits for the one that hangs": func(s *site) {
+			waiting := watch.NodeTask{UPID: "waiting", Type: pve.TaskBackup, ID: "100", Start: s.Now()}
+			s.tasks.RunningTasks = append(s.tasks.RunningTasks, watch.RunningTask{NodeTask: waiting, Usual: 5 * time.Hour})
+		},
+		"the next job takes the place of the one that hangs": func(s *site) { s.beginBackup(0, time.Minute) },
+		"it gets another lock":                               func(s *site) { s.SetLock(100, "snapshot-delete") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, pvesim.Options{})
+			s.scrape()
+			s.beginBackup(0, time.Minute)
+			s.SetLock(100, "backup")
+			s.Halt(100, "paused")
+			s.scrape()
+			s.Advance(time.Hour)
+			s.scrape()
+			want(t, "after an hour", s.stuck(), pve.StuckLocked)
+
+			change(s)
+			s.scrape()
+			want(t, "after the change", s.stuck(), pve.StuckLocked)
+			s.Halt(100, "")
+			s.scrape()
+			want(t, "when it runs", s.stuck(), "")
+		})
 	}
 }

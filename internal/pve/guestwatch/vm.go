@@ -40,6 +40,7 @@ type vm struct {
 	balloon     int64         // the last update of the balloon driver, as read in this silence
 	isBusy      bool
 	backupAt    time.Time // when it last had the lock of a backup
+	isInBackup  bool
 	skipped     pve.NotSeen
 }
 
@@ -68,9 +69,7 @@ func (v *vm) continued(g Guest, now time.Time) *vm {
 
 // follow takes the counters of a reading.
 func (v *vm) follow(g Guest, now time.Time) {
-	if g.Lock.IsOfBackup() {
-		v.backupAt = now
-	}
+	v.followBackup(g.Lock.IsOfBackup(), now)
 	v.isBusy = g.BusyCPUs >= busyCPU
 
 	isFirst := v.Uptime == 0
@@ -88,7 +87,7 @@ func (v *vm) follow(g Guest, now time.Time) {
 
 	wasWorking := v.Stuck == "" && v.silentSince == 0 && v.FrozenSince == 0
 	if v.Writes.follow(g.Written, v.Uptime, wasWorking) {
-		v.noteWrite()
+		v.noteWrite(now)
 	}
 	if v.Traffic.follow(g.Traffic, v.Uptime, wasWorking) {
 		v.noteTraffic()
@@ -142,6 +141,7 @@ func (v *vm) noteTraffic() {
 func (v *vm) noteStoppedAgent() {
 	v.HasAnswered = false
 	v.silentSince = 0
+	v.FrozenSince = 0
 }
 
 // noteAnswer takes the state of an agent that has answered.

@@ -178,6 +178,9 @@ func (w *Watch) follow(known *guest, g Guest, n Node, now time.Time) {
 		return
 	}
 	known.VM = known.VM.continued(g, now)
+	if w.mayAsk(g) != "" {
+		known.VM.FrozenSince = 0 // no answer will end that freeze, so a write must
+	}
 	known.VM.follow(g, now)
 	w.nodes[g.Node].findFailedThaw(known.VM, g, n, now)
 	known.VM.judgeFailedThaw(w.mayAsk(g) == "" && !g.Lock.IsSet())
