@@ -217,7 +217,7 @@ func TestBrowserShowsALostNodeAsInTheReadme(t *testing.T) {
 		b.Draw("token/5-lost-" + device)
 		wantParts(t, b.FirstScreen(), "lab: NOT HEALTHY", "pve3 is offline", "HA restarts them in about", "osd.4, osd.5 on pve3 are down")
 		b.Expect(statuspage.Texts(".tile.unknown, header .unknown"), "")
-		b.Expect(statuspage.Texts(".lost > span"), "54m 0s ago,54m 0s ago,54m 0s ago")
+		b.Expect(statuspage.Texts(".lost > span"), "task OK, 54m 0s ago,task OK, 54m 0s ago,task OK, 54m 0s ago")
 		b.CheckTabs("token-5-lost-"+device, tokenTabs)
 	}
 	b.Expect(statuspage.Texts("#what-if details div")+".slice(0, 3)", "the Ceph monitors would lose quorum: 1 of 3 would remain, and 2 are needed,"+

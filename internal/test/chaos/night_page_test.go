@@ -44,6 +44,9 @@ func newOwnPrometheus(w *world, core *coreWatch) ownPrometheus {
 	add(1, "quorate_source_up", "other", "quorate", "source", "pve")
 	add(0.99, "pve_cpu_usage_ratio", "other", "quorate", "id", "node/pve1")
 	add(0.99, "pve_cpu_usage_ratio", clusterName, "pve-exporter", "id", "node/pve1")
+	for _, job := range []string{"quorate", "proxmox"} { // the nodes of the model report no CPU
+		add(0.25, "pve_cpu_usage_ratio", clusterName, job, "id", "node/pve1")
+	}
 	for _, g := range w.guests {
 		add(float64(w.origin.Unix()), "quorate_guest_off_timestamp_seconds", "other", "quorate", "id", g.id(), "name", g.name, "cause", "ended")
 	}

@@ -243,7 +243,7 @@ func (n night) playWithPackage(t *testing.T, b *bundle, rules setup) {
 // wantAllParts checks that a page with the core has a chart and the tab Alerts, and no value of another cluster or job.
 func wantAllParts(t *testing.T, page string) {
 	t.Helper()
-	for _, want := range []string{"<polyline", "No alert fires.", "Events of the last 24 hours", "only outages of nodes and guests"} {
+	for _, want := range []string{"<polyline", "<b>25 %</b>", "No alert fires.", "Events of the last 24 hours", "only outages of nodes and guests"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}
