@@ -273,7 +273,7 @@ func (r *restartRun) checkAlertsEnd() {
 	haveEnded := r.playUntil(limit+time.Hour, func() bool {
 		for _, a := range r.alerts.active {
 			activeAt = r.now
-			if a.lastSeenAt > repairedAt+limit {
+			if a.lastSeenAt > repairedAt+limit+endDelayOf(a.name) {
 				r.t.Fatalf("%s is still true %s after the repair", a.subject(), limit)
 			}
 		}
@@ -282,6 +282,15 @@ func (r *restartRun) checkAlertsEnd() {
 	if !haveEnded {
 		r.t.Error("an alert is kept for more than an hour after the repair")
 	}
+}
+
+// endDelayOf returns for how long the expression of a warning stays true, so that a value near its limit is one alert.
+func endDelayOf(alert string) time.Duration {
+	switch alert {
+	case "NodeMemoryLow", "ContainerMemoryLow", "ContainerDiskNearFull", "CephPoolNearFull", "ThinPoolMetadataNearFull", "GuestNotBackedUp":
+		return 30 * time.Minute
+	}
+	return 0
 }
 
 // repairAll ends the faults that the world knows.
