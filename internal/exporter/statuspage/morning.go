@@ -1,6 +1,7 @@
 package statuspage
 
 import (
+	"html/template"
 	"slices"
 	"strings"
 
@@ -26,13 +27,14 @@ type card struct {
 	links map[string]string // by the name of a line; may be nil
 }
 
-// LinkOf returns the address of the page that a line is about, or "".
-func (c card) LinkOf(l verdict.Line) string {
+// LinkOf returns the address of the page that a line is about, or "". The template would take the colon in a plain string for the
+// end of an unknown scheme, and drop the link.
+func (c card) LinkOf(l verdict.Line) template.URL {
 	first, _, _ := strings.Cut(l.Name, " ")
 	if id, isGuest := pve.ParseGuestID(first); isGuest && id.Kind != "" && !strings.Contains(l.Name, ", ") {
-		return guestLink(id)
+		return template.URL(guestLink(id))
 	}
-	return c.links[l.Name]
+	return template.URL(c.links[l.Name])
 }
 
 // Lines returns the lines that the card shows.

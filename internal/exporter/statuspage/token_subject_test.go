@@ -20,6 +20,7 @@ func TestEachGuestNodeStorageAndPoolHasAPage(t *testing.T) {
 	shape{nodes: 3, guests: 6}.play(t, func(s *site) {
 		wantParts(t, s.get("/"), `href="?guest=vm:102"`, `href="?guest=ct:103"`, `href="?node=pve3"`, `href="?storage=backups"`, `href="?pool=vm-storage"`,
 			`data-address="10.0.0.1:8006"`)
+		wantParts(t, s.get("/"), `<dt><a class="name" href="?guest=vm:`)
 		for _, name := range []string{"102", "vm:102", "qemu/102", "db"} {
 			wantParts(t, s.text("/?guest="+name), "vm:102 (db) running VM on pve3, HA state started", "Backup job yes", "If pve3 fails This guest starts on pve")
 		}
