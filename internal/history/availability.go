@@ -89,6 +89,8 @@ type Outage struct {
 	Counts bool `json:"counts"`
 	// DownSeconds is the part that counts: it lacks the times in which Prometheus did not run.
 	DownSeconds int64 `json:"downSeconds"`
+
+	endedLater bool // than End
 }
 
 // Title returns the node, or the guest with its name.
@@ -144,8 +146,12 @@ func ReadAvailability(ctx context.Context, sources []Source, p Period) (a Availa
 	return a, unread, err
 }
 
-// readOutagesOf reads the outages of a period from all pagers that answer.
+// readOutagesOf reads the outages of a period from all pagers that answer. It also reads a day before and after it, because some outages
+// show only if both the last status before them and the boot after them are read.
 func readOutagesOf(ctx context.Context, sources []Source, p Period, s scope) (_ *outageReader, unread []string, _ error) {
+	const margin = 24 * time.Hour
+	p = Period{From: p.From.Add(-margin), To: earlier(p.To.Add(margin), later(p.To, time.Now()))}
+
 	apis, unread, err := connect(ctx, sources)
 	if err != nil {
 		return nil, nil, err
@@ -175,10 +181,10 @@ type thing = guestKey
 
 const nodePrefix = "node/"
 
-// availability returns the records of a part of the period, for the nodes and guests that a label matcher selects.
-func (o *outageReader) availability(p Period, matcher string) (Availability, error) {
+// availability returns the records of a part of the period, for the label id of one node or guest, or for allNodesAndGuests.
+func (o *outageReader) availability(p Period, id string) (Availability, error) {
 	outages := o.outagesWithin(p)
-	times, err := o.readRunningTimes(p, matcher, outages)
+	times, err := o.readRunningTimes(p, id, outages)
 	if err != nil {
 		return Availability{}, err
 	}
@@ -191,9 +197,9 @@ func (o *outageReader) availability(p Period, matcher string) (Availability, err
 		}
 		r.setRatio()
 
-		if id, isGuest := pve.ParseGuestID(key.id); isGuest {
-			r.ID = id.String()
-			if id.IsName(times[key].name) {
+		if guest, isGuest := pve.ParseGuestID(key.id); isGuest {
+			r.ID = guest.String()
+			if guest.IsName(times[key].name) {
 				r.Name = times[key].name
 			}
 			a.Guests = append(a.Guests, r)
@@ -229,6 +235,7 @@ func (o *outageReader) outagesWithin(p Period) map[thing][]Outage {
 		one := Outage{Start: later(s.from, p.From), End: earlier(s.to, p.To), Text: text, Counts: counts}
 		one.Before = s.startedBefore || s.from.Before(p.From)
 		one.Lasts = s.lasts || s.to.After(p.To)
+		one.endedLater = one.Lasts && !s.lasts
 		if counts {
 			one.DownSeconds = int64(timeWithin(watched[key.cluster], one.Start, one.End).Seconds())
 		}

@@ -12,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/internal/prom"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Prometheus is off from 02:30 to 02:40. vm:100 is off from 02:05 to 02:10, and vm:101 from 02:25 to 02:45.
@@ -51,6 +53,38 @@ vm:101
 `
 	if d := cmp.Diff(want, got.String()); d != "" {
 		t.Error(d)
+	}
+}
+
+// All nodes are off from 02:20 to 02:40. Only the boot shows that, and it is in the second period.
+func TestAnOutageAtTheEndOfAMonthCountsInBothMonths(t *testing.T) {
+	n := newCoreNight(t, at(0, 1), at(20, 0), at(41, 1))
+	seen := [][2]float64{at(0, 1), at(20, nan), at(41, 1)}
+	n.add(`pve_cluster_quorum{job="quorate"}`, seen...)
+	n.add(`quorate_remote_node_up{job="quorate",node="pve1"}`, seen...)
+	n.add(metricname.UnexpectedBootUptime+`{job="quorate",node="pve1",boot="1"}`, at(41, 60))
+	sources := []Source{{Pager: prom.Direct(n.serve(t), "")}}
+
+	middle := n.begin.Add(30 * time.Minute)
+	for _, p := range []Period{{n.begin, middle}, {middle, n.begin.Add(time.Hour)}} {
+		a, _, err := ReadAvailability(t.Context(), sources, p)
+		if err != nil || len(a.Nodes) != 1 || (a.Nodes[0].Down()-10*time.Minute).Abs() > accuracy {
+			t.Errorf("from %s, the nodes are %+v: %v", p.From, a.Nodes, err)
+		}
+	}
+}
+
+func TestAGuestHasRunAlsoIfNoEndOfThePeriodHasData(t *testing.T) {
+	n := newGuestNight(t)
+	n.add(`pve_up{job="quorate",id="qemu/100"}`, at(0, 1))
+	sources := []Source{{Pager: prom.Direct(n.serve(t), "")}}
+
+	past, err := readPast(t.Context(), sources, Subject{Guest: pve.IDOfVM(100)}, n.begin.Add(2*time.Hour))
+	if err != nil || past.Periods[0].RanSeconds < 55*60 {
+		t.Errorf("%+v: %v", past.Periods, err)
+	}
+	if (pastPeriod - time.Hour - past.NoData).Abs() > 2*time.Minute {
+		t.Errorf("%s have no data", past.NoData)
 	}
 }
 

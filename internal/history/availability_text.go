@@ -74,7 +74,9 @@ func (o Outage) Sentence() string {
 	if o.Before {
 		notes = append(notes, "began earlier")
 	}
-	if o.Lasts {
+	if o.endedLater {
+		notes = append(notes, "ended later")
+	} else if o.Lasts {
 		notes = append(notes, "not over")
 	}
 	switch unseen := o.End.Sub(o.Start) - time.Duration(o.DownSeconds)*time.Second; {

@@ -17,12 +17,12 @@ type Subject struct {
 
 	PoolID string
 
-	Node string // also set for a guest: the node that has it now
+	Node string
 }
 
 func (s Subject) isGuest() bool { return s.Guest.VMID != 0 }
 
-func (s Subject) isNode() bool { return s.Node != "" && !s.isGuest() }
+func (s Subject) isNode() bool { return s.Node != "" }
 
 // id returns the label id of a guest or a node.
 func (s Subject) id() string {
@@ -81,21 +81,25 @@ func chartOf(title string, unit Unit, lines ...lineQuery) chartQuery {
 type lineQuery struct {
 	name    string
 	isLimit bool
-	expr    func(*chartReader) string
+	read    func(*chartReader) ([]float64, error)
 }
 
 func gauge(name, metric, matchers string) lineQuery {
-	return lineQuery{name: name, expr: func(r *chartReader) string { return r.highest(metric, matchers) }}
+	return lineQuery{name: name, read: func(r *chartReader) ([]float64, error) { return r.values(r.highest(metric, matchers)) }}
 }
 
 func counter(name, metric, matchers string) lineQuery {
-	return lineQuery{name: name, expr: func(r *chartReader) string { return r.highestRate(metric, matchers) }}
+	return lineQuery{name: name, read: func(r *chartReader) ([]float64, error) { return r.values(r.highestRate(rate, metric, matchers)) }}
+}
+
+func diskCounter(name, metric, matchers string) lineQuery {
+	return lineQuery{name: name, read: func(r *chartReader) ([]float64, error) { return r.readDiskRate(metric, matchers) }}
 }
 
 // share returns the line of one gauge as a share of another.
 func share(name, part, whole, matchers string) lineQuery {
-	return lineQuery{name: name, expr: func(r *chartReader) string {
-		return r.highest(part, matchers) + " / " + r.highest(whole, matchers)
+	return lineQuery{name: name, read: func(r *chartReader) ([]float64, error) {
+		return r.values(r.highest(part, matchers) + " / " + r.highest(whole, matchers))
 	}}
 }
 
@@ -147,8 +151,8 @@ func (s Subject) guestCharts() []chartQuery {
 	all := append(loadCharts(id),
 		chartOf("I/O wait", Ratio,
 			gauge("guest", metricname.GuestPressureRatio, id+`, resource="io"`),
-			gauge("node "+s.Node, metricname.NodeIOWaitRatio, fmt.Sprintf("node=%q", s.Node))),
-		chartOf("Disks", BytesPerSecond, counter("read", diskReadMetric, id), counter("written", diskWrittenMetric, id)),
+			lineQuery{name: "its node", read: func(r *chartReader) ([]float64, error) { return r.readWaitOfNode(id) }}),
+		chartOf("Disks", BytesPerSecond, diskCounter("read", diskReadMetric, id), diskCounter("written", diskWrittenMetric, id)),
 		chartOf("Network", BytesPerSecond, counter("received", networkReceiveMetric, id), counter("sent", networkTransmitMetric, id)),
 	)
 	if s.Guest.Kind == pve.KindContainer {

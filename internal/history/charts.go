@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/text/metricname"
 )
 
 // Charts are the charts of one subject. They share their axis of time, and their marks.
@@ -142,11 +144,13 @@ func firstValue(values []float64) int {
 	return slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
 }
 
-// readLine returns a value for each step.
-func (r *chartReader) readLine(q lineQuery) ([]float64, error) {
+func (r *chartReader) readLine(q lineQuery) ([]float64, error) { return q.read(r) }
+
+// values returns the value of a query for each step.
+func (r *chartReader) values(expr string) ([]float64, error) {
 	c := r.axis
 	steps := v1.Range{Start: c.From.Add(c.Step), End: c.From.Add(time.Duration(c.points()) * c.Step), Step: c.Step}
-	answer, _, _, err := r.api.QueryRange(r.ctx, q.expr(r), steps)
+	answer, _, _, err := r.api.QueryRange(r.ctx, expr, steps)
 	found, err := typedResult[model.Matrix](answer, err)
 	if err != nil {
 		return nil, err
@@ -164,23 +168,78 @@ func (r *chartReader) readLine(q lineQuery) ([]float64, error) {
 	return values, nil
 }
 
-// highest returns a query for the highest sample of a gauge in each step. A step can be shorter than the scrape interval.
+// highest returns a query for the highest sample of a gauge in each step.
 func (r *chartReader) highest(metric, matchers string) string {
+	return "max" + r.highestOfEach(metric, matchers)
+}
+
+// highestOfEach is highest for each series. A step can be shorter than the scrape interval.
+func (r *chartReader) highestOfEach(metric, matchers string) string {
 	expr := "max_over_time(SERIES[" + seconds(r.axis.Step) + "])"
 	if r.axis.Step <= time.Minute {
 		expr += " or last_over_time(SERIES" + freshFor + ")"
 	}
-	return "max" + forEach(r.names.selectors(metric, matchers), expr)
+	return forEach(r.names.selectors(metric, matchers), expr)
 }
 
-// highestRate returns a query for the highest rate of a counter in each step. The rate is that of two minutes, which have two samples at
-// any supported scrape interval. It is taken each minute, so a peak of three minutes has its full height.
-func (r *chartReader) highestRate(metric, matchers string) string {
-	expr := "rate(SERIES[2m])"
+const (
+	// rate is that of two minutes, which have two samples at any supported scrape interval.
+	rate = "rate(SERIES[2m])"
+	// rateWithoutZeros is 0 if the counter was 0 in that time.
+	rateWithoutZeros = "(" + rate + " * (min_over_time(SERIES[2m]) > bool 0))"
+)
+
+// highestRate returns a query for the highest value of a rate in each step. The rate is taken each minute, so a peak of three minutes has
+// its full height.
+func (r *chartReader) highestRate(expr, metric, matchers string) string {
 	if r.axis.Step > time.Minute {
 		expr = "max_over_time(" + expr + "[" + seconds(r.axis.Step) + ":1m])"
 	}
 	return "max" + forEach(r.names.selectors(metric, matchers), expr)
+}
+
+// readDiskRate returns the highest rates of a counter of a guest's disks.
+//
+// Proxmox VE reports 0 for a VM that does not answer in time. The next value would count as the traffic of two minutes. rateWithoutZeros
+// needs four times the CPU, so it reads only the steps that have a 0.
+func (r *chartReader) readDiskRate(metric, matchers string) ([]float64, error) {
+	rates, err := r.values(r.highestRate(rate, metric, matchers))
+	if err != nil {
+		return nil, err
+	}
+	lowest, err := r.values("min" + forEach(r.names.selectors(metric, matchers), "min_over_time(SERIES["+seconds(r.axis.Step+2*time.Minute)+"])"))
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range rates {
+		if rates[i] > 0 && lowest[i] == 0 {
+			step := *r
+			step.axis.From = r.axis.From.Add(time.Duration(i) * r.axis.Step)
+			step.axis.To = step.axis.From.Add(r.axis.Step)
+			exact, err := step.values(r.highestRate(rateWithoutZeros, metric, matchers))
+			if err != nil {
+				return nil, err
+			}
+			rates[i] = exact[0]
+		}
+	}
+	return rates, nil
+}
+
+// readWaitOfNode returns the I/O wait of the node that had a guest in each step. id is a label matcher.
+func (r *chartReader) readWaitOfNode(id string) ([]float64, error) {
+	found, _, _, err := r.api.LabelValues(r.ctx, "node", r.names.selectors(metricname.PVEGuestInfo, id), r.axis.From, r.axis.To)
+	if err != nil {
+		return nil, fmt.Errorf("query Prometheus: %w", err)
+	}
+
+	var nodes []string
+	for _, node := range found {
+		nodes = append(nodes, string(node))
+	}
+	return r.values(fmt.Sprintf("max(%s and on (node) %s)",
+		r.highestOfEach(metricname.NodeIOWaitRatio, oneOf("node", nodes...)), r.highestOfEach(metricname.PVEGuestInfo, id)))
 }
 
 // firstError returns the first of some joined errors. If Prometheus fails, all queries have the same one.

@@ -30,8 +30,9 @@ func (r Range) period(now time.Time) Period {
 
 // A Past has the outages and the availability of one guest or node.
 type Past struct {
-	Outages []Outage // of the last 90 days, oldest first
-	Periods []Share  // the last 30 days, this month, and the month before
+	Outages []Outage      // of the last 90 days, oldest first
+	NoData  time.Duration // in those 90 days
+	Periods []Share       // the last 30 days, this month, and the month before
 }
 
 // A Share is the record of one guest or node in a period.
@@ -65,8 +66,7 @@ func (r *Recent) readCharts(ctx context.Context, own prom.Client, s Subject, p P
 	if err != nil {
 		return c, err
 	}
-	// An outage shows only if its start is read.
-	o, _, err := readOutagesOf(ctx, r.sources(ctx, own), Period{From: c.From.Add(-24 * time.Hour), To: c.To}, s.scope())
+	o, _, err := readOutagesOf(ctx, r.sources(ctx, own), c.Period, s.scope())
 	if err != nil {
 		return c, err
 	}
@@ -95,15 +95,18 @@ func readPast(ctx context.Context, sources []Source, s Subject, now time.Time) (
 			past.Outages = outages
 		}
 	}
+	past.NoData = Availability{Gaps: o.gapsWithin(whole)}.NoData()
 
 	for _, p := range []Period{Last30Days(now), MonthBefore(now, 0), MonthBefore(now, 1)} {
-		a, err := o.availability(p, idMatcher(s.id()))
+		a, err := o.availability(p, s.id())
 		if err != nil {
 			return Past{}, err
 		}
 		one := Share{Period: p, NoData: a.NoData()}
-		if records := slices.Concat(a.Nodes, a.Guests); len(records) > 0 {
-			one.Record = records[0]
+		for _, r := range slices.Concat(a.Nodes, a.Guests) {
+			if one.Ratio == nil {
+				one.Record = r
+			}
 		}
 		past.Periods = append(past.Periods, one)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	allNodesAndGuests = `id!=""`
+	allNodesAndGuests = ""
 	// runningStep is the resolution of the time that a guest has run, on a day with a start or a stop.
 	runningStep = 5 * time.Minute
 )
@@ -28,22 +28,26 @@ type listing struct {
 	uptimes map[thing]time.Duration
 }
 
-// readRunningTimes returns the running time of the nodes and guests that a label matcher selects.
+// readRunningTimes returns the running time of the node or guest with a label id, or of allNodesAndGuests.
 //
 // The status of 500 guests has 86 million samples in a month. But one uptime a day shows that most of them have run all day. So only the
 // other days of a guest are counted in Prometheus.
-func (o *outageReader) readRunningTimes(p Period, matcher string, outages map[thing][]Outage) (map[thing]*runningTime, error) {
-	part := 24 * time.Hour
-	if matcher != allNodesAndGuests {
-		part = p.To.Sub(p.From)
+func (o *outageReader) readRunningTimes(p Period, id string, outages map[thing][]Outage) (map[thing]*runningTime, error) {
+	part, matcher := 24*time.Hour, `id!=""`
+	expected := slices.Collect(maps.Keys(outages)) // also if no listing has them
+	if id != allNodesAndGuests {
+		part, matcher = p.To.Sub(p.From), idMatcher(id)
+		expected = nil
+		for _, s := range o.sight {
+			expected = append(expected, thing{s.label("cluster"), id})
+		}
 	}
 	listings, times, err := o.readListings(p, part, matcher)
 	if err != nil {
 		return nil, err
 	}
-	for key := range outages {
-		isSelected := matcher == allNodesAndGuests || matcher == idMatcher(key.id)
-		if times[key] == nil && isSelected {
+	for _, key := range expected {
+		if times[key] == nil {
 			times[key] = &runningTime{}
 		}
 	}

@@ -24,12 +24,12 @@ func TestBrowserAnswersFiveQuestionsOnAPhoneInThreeTaps(t *testing.T) {
 	}
 
 	// Why was db1 slow on Tuesday?
-	ask([2]string{".marks a", "vm:102 (db1)"})
-	shows(`/I\/O wait guest node pve3 6\d % peak, ` + site.SlowNight.From.Format("Mon 2 Jan") + `/`)
+	ask([2]string{".card a", "vm:102 (db1)"})
+	shows(`/I\/O wait guest its node 6\d % peak, ` + site.SlowNight.From.Format("Mon 2 Jan") + `/`)
 	b.Tap(".peak", "6")
 	shows(`/highest value of 1 minute.*Disks read written 17\d/`)
 	b.Touch(".chart:nth-child(3) .plot")
-	b.Expect(`/^Tue .*guest 6\d % node pve3 2\d % Show these hours$/.test(readout.innerText.replace(/\s+/g, " "))`, "true")
+	b.Expect(`/^Tue .*guest 6\d % its node 2\d % Show these hours$/.test(readout.innerText.replace(/\s+/g, " "))`, "true")
 
 	// Is it backed up?
 	shows(`/Backup job yes Last backup task OK, /`)

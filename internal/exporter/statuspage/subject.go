@@ -95,7 +95,7 @@ func findSubject(a address, s cluster.State, f collector.MetricSet) (subject his
 	switch {
 	case a.guest != "":
 		g := findGuest(a.guest, s)
-		subject = history.Subject{Guest: g.ID(), Node: g.Node}
+		subject = history.Subject{Guest: g.ID()}
 		for _, one := range fullestFirst(s.Inside[g.VMID].FileSystems) {
 			subject.MountPoints = append(subject.MountPoints, one.MountPoint)
 		}
@@ -217,7 +217,11 @@ func (s *subjectView) addPast(a address, past history.Past, err error, now time.
 		name := share.From.Format("January")
 		if i == 0 {
 			name = "Last 30 days"
-			s.addFigure("Availability", cell{Text: percentText(share), Note: "in the last 30 days"})
+			figure := cell{Text: percentText(share), Note: "in the last 30 days"}
+			if lacksSomeData(share) {
+				figure.Note += "; no data for " + human.Duration(share.NoData)
+			}
+			s.addFigure("Availability", figure)
 		}
 		shares.add(plain(name), cell{Text: percentText(share), Note: shareNote(share)})
 	}
@@ -227,6 +231,9 @@ func (s *subjectView) addPast(a address, past history.Past, err error, now time.
 	for _, o := range slices.Backward(past.Outages) {
 		outages.Note = ""
 		outages.add(cell{Text: outageTimes(o, now), Link: a.at(o.Start).String()}, outageCell(o))
+	}
+	if past.NoData > 0 {
+		outages.Note = strings.TrimSpace(outages.Note + " No data for " + human.Duration(past.NoData) + ".")
 	}
 	s.Panels = append([]panel{shares, outages}, s.Panels...)
 }
@@ -240,12 +247,14 @@ func percentText(s history.Share) string {
 	return s.Percent()
 }
 
+func lacksSomeData(s history.Share) bool { return s.NoData > 0 && s.NoData < s.To.Sub(s.From) }
+
 func shareNote(s history.Share) string {
 	var parts []string
 	if n := s.CountedOutages(); n > 0 {
 		parts = append(parts, human.Count(n, "outage")+", "+human.Duration(s.Down()))
 	}
-	if s.NoData > 0 && s.Ratio != nil {
+	if lacksSomeData(s) {
 		parts = append(parts, "no data for "+human.Duration(s.NoData))
 	}
 	return strings.Join(parts, "; ")

@@ -136,7 +136,7 @@ func TestAMonthAgreesWithItsModel(t *testing.T) {
 	t.Run("pages", func(t *testing.T) {
 		s.wantOnPage(t, "", `What fills up next`, `Ceph pool vm-storage 70 % used, full in 60 days`, `Busiest guests`)
 		s.wantOnPage(t, "?pool=vm-storage", "Full on "+time.Now().Add(60*day).Format("2 January 2006"))
-		s.wantOnPage(t, "?guest=db1", `I/O wait guest node pve3 6\d % peak, `+s.SlowNight.From.Format("Mon 2 Jan"), `Last 30 days 99\.81\d % 3 outages, 1h 1\dm`,
+		s.wantOnPage(t, "?guest=db1", `I/O wait guest its node 6\d % peak, `+s.SlowNight.From.Format("Mon 2 Jan"), `Last 30 days 99\.81\d % 3 outages, 1h 1\dm`,
 			s.Crash.From.Format("Mon 2 Jan 15:04")+`–15:39 \dm \d+s vm:102 on pve3 ended without a task`)
 		s.wantOnPage(t, "?guest=102&range=30d", "outage migration backup", "no data")
 		s.wantOnPage(t, "?availability=30d", `vm:102 \(db1\) VM 99\.81\d %`, `vm:109 \(test1\) VM not run`, s.NoData.From.Format("Mon 2 Jan"))
