@@ -65,7 +65,7 @@ func (j *CoreMetrics) Observe(m *Metrics, now time.Time, f MetricSet, tracked *f
 	var lastSigns map[string]time.Time
 	if tracked != nil {
 		lastSigns = tracked.LastSigns
-		overdue := j.addGuestsDown(m, now, f, tracked.Off)
+		overdue := j.addGuestsDown(m, now, f, tracked)
 		m.addOutages(now, f, tracked, overdue)
 		m.addLevels(f, tracked.Guests)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // minGuestAlertTime is the time for which a guest must be in quorate_guest_down before its alert can fire, less the jitter of a scrape.
@@ -42,14 +43,14 @@ const guestFailsRepeatedly = 2
 // addGuestsDown adds the guests that should run and do not. tracked has their tags, also while the API does not answer.
 //
 // It returns the guests that still wait for their confirmation, although they have been off for longer, as after their time to start.
-func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, tracked []faults.OffGuest) (overdue outages) {
+func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, tracked *faults.TrackerResult) (overdue outages) {
 	starting := f.nodesThatStartGuests(now)
 	readings := f.outageReadings(tracked, starting)
 	j.outages.Observe(now, readings)
 
 	tagged := map[string]faults.Reason{}
 	failsOnNewNode := map[string]bool{}
-	for _, g := range tracked {
+	for _, g := range tracked.Off {
 		if g.NoAlert {
 			tagged[g.ID.Label()] = reasonNoAlertTag
 		}
@@ -111,17 +112,23 @@ func (j *CoreMetrics) addGuestsDown(m *Metrics, now time.Time, f MetricSet, trac
 }
 
 // outageReadings returns the outages of a scrape, by the ID of their guest. starting has the nodes whose guests may wait for their turn.
-func (f MetricSet) outageReadings(tracked []faults.OffGuest, starting map[string]faults.Reason) map[string]faults.OutageReading {
+func (f MetricSet) outageReadings(tracked *faults.TrackerResult, starting map[string]faults.Reason) map[string]faults.OutageReading {
 	evidence := map[string]faults.OutageEvidence{}
-	for _, g := range tracked {
+	for _, g := range tracked.Off {
 		evidence[g.ID.Label()] = g.Evidence
+	}
+	stopped := map[string]time.Time{}
+	for _, g := range tracked.Guests {
+		if !g.Stopped.IsZero() {
+			stopped[pve.GuestID{Kind: g.Kind, VMID: g.VMID}.Label()] = g.Stopped
+		}
 	}
 
 	boots := f.By(bootTime.Name, "node")
 	all := map[string]faults.OutageReading{}
 	for outage, since := range f.Each(guestOffAt.Name) {
 		id, node := outage.Label("id"), outage.Label("node")
-		r := faults.OutageReading{Evidence: evidence[id], AwaitsTurn: starting[node] != "" && evidence[id] != faults.StartFailed}
+		r := faults.OutageReading{Stopped: stopped[id], Evidence: evidence[id], AwaitsTurn: starting[node] != "" && evidence[id] != faults.StartFailed}
 		if since > 0 {
 			r.Since = time.Unix(int64(since), 0)
 		}

@@ -55,6 +55,7 @@ func (e OutageEvidence) delay() time.Duration {
 // An OutageReading is what one scrape shows about the outage of a guest.
 type OutageReading struct {
 	Since      time.Time // zero if the guest runs again
+	Stopped    time.Time // of the first reading in which it no longer ran; zero if it was not seen running
 	Boot       time.Time // of its node, if that is known and may start the guest
 	Evidence   OutageEvidence
 	AwaitsTurn bool // in "Start all". That time does not count.
@@ -113,8 +114,9 @@ func (w *OutageWatch) Observe(now time.Time, outages map[string]OutageReading) {
 
 // mayBeReported reports whether an alert may already fire for an outage that a new exporter finds. A new wait would end that alert.
 func (w *OutageWatch) mayBeReported(now time.Time, r OutageReading) bool {
-	isNewCrash := r.Evidence == HasCrashed && r.Since.After(w.started)
-	return now.Sub(w.started) < takeoverTime && now.Sub(r.Boot) > firstAlertTime && !isNewCrash
+	// A guest that only a person starts after a boot needs no wait, whenever it was found off.
+	isNew := r.Stopped.After(w.started) && !r.Boot.IsZero()
+	return now.Sub(w.started) < takeoverTime && now.Sub(r.Boot) > firstAlertTime && !isNew
 }
 
 // IsConfirmed reports whether a guest is off, and has been seen so for as long as its evidence needs.

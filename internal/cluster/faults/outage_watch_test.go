@@ -34,7 +34,7 @@ func TestAnOutageWaitsAsLongAsItsEvidenceNeeds(t *testing.T) {
 		for _, c := range tt.off {
 			readings := map[rune]OutageReading{
 				'.': {},
-				'x': {Since: now, Boot: boot, Evidence: HasCrashed},
+				'x': {Since: now, Stopped: now, Boot: boot, Evidence: HasCrashed},
 				'f': {Since: now, Boot: boot, Evidence: StartFailed},
 				'm': {Since: now, Boot: boot},
 				'w': {Since: now, Boot: boot, AwaitsTurn: true},

@@ -37,6 +37,35 @@ func TestRoutineWorkOnAGuestFiresNothingInBothWays(t *testing.T) {
 	playBothWays(t, cases)
 }
 
+// An exporter is new after each update, and HA then moves guests back to its node.
+func TestANewExporterWaitsForAGuestThatItHasSeenRunning(t *testing.T) {
+	const restartsAt = time.Minute
+	// HA shuts a container down, moves it, and starts it, each in a round of its own. The lock of the move lasts only for a moment.
+	isRelocated := func(w *world) {
+		g := w.haGuest()
+		g.busy = true
+		w.shutDown(g)
+		w.after(25*time.Second, func() { g.node = w.targetFor(g) })
+		w.after(45*time.Second, func() { w.start(g) })
+	}
+
+	playBothWays(t, []bothCase{{
+		name: "HA relocates a container", cluster: rowCluster{containers: true}, restartsAt: restartsAt, lasts: 6 * time.Minute,
+		begin: func(w *world) { w.after(restartsAt+2*usualInterval, func() { isRelocated(w) }) },
+	}})
+}
+
+// The task of a start can time out while its VM comes up.
+func TestAFailedStartBeforeARunEndsNoLaterWait(t *testing.T) {
+	begin := func(w *world) {
+		g := w.plainGuest()
+		w.endTask(g.node, "qmstart", g, "start failed: got timeout")
+		w.after(5*time.Minute, func() { g.running = false }) // a reboot from inside, with pending changes
+		w.after(5*time.Minute+40*time.Second, func() { w.start(g) })
+	}
+	playBothWays(t, []bothCase{{name: "it reboots", begin: begin, lasts: 8 * time.Minute}})
+}
+
 func TestAFailedStartEndsTheWaitOfAlertAndPage(t *testing.T) {
 	begin := func(r *tokenRun) {
 		r.plainGuest().broken = true
