@@ -222,11 +222,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md
 
       # Some placement groups (PGs) are not active, or are stale: no OSD reports on them. The stop of an OSD does that for some seconds.
-      # The exporter leaves out those that peer one after another, as in a split or a merge.
+      # The exporter leaves out those that peer one after another, as in a split or a merge. The count is for OSDs that flap, and for lost scrapes.
       - alert: CephPGsInactive
-        expr: group by (cluster) (quorate_alert_value{alert="CephPGsInactive"})
+        expr: |
+          group by (cluster) (quorate_alert_value{alert="CephPGsInactive"} > 0)
+          or count_over_time(group by (cluster) (quorate_alert_value{alert="CephPGsInactive"} > 0)[140s:15s]) > 4
         for: 30s
-        keep_firing_for: 2m
+        keep_firing_for: 90s
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: Guests cannot read or write some of the data in Ceph

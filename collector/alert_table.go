@@ -65,7 +65,7 @@ func alertInputs() []alertInput {
 		{alert: "CephMonDown", metric: cephMonQuorum.Name, labels: "ceph_daemon", healthy: 1, keepsHealth: true},
 		{alert: "CephOSDDown", metric: osdDown.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
 		{alert: "CephOSDFlapping", metric: osdFlapping.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
-		{alert: "CephPGsInactive", metric: pgsUnavailable.Name},
+		{alert: "CephPGsInactive", metric: pgsUnavailable.Name, keepsHealth: true},
 		{alert: "CephPGsInactive", metric: guestAffected.Name, where: is("cause", string(verdict.TooFewOSDs))},
 		{alert: "CephIOPaused", metric: cephPaused.Name},
 		{alert: "CephNodeCutOff", metric: nodeLacksCeph.Name, labels: "node"},
@@ -101,7 +101,7 @@ func alertInputs() []alertInput {
 		{alert: "HAMigrationFailed", metric: guestNotMovedTo.Name, labels: "node target", ofGuest: true},
 		{alert: "HAMigrationFailed", metric: guestNotMoved.Name, labels: "node", ofGuest: true, replacedBy: guestNotMovedTo.Name},
 
-		{alert: "StorageNearFull", metric: storageUsed.Name, labels: "storage storage_node"},
+		{alert: "StorageNearFull", metric: storageUsed.Name, labels: "storage storage_node", delaysEnd: true},
 		{alert: "StorageFull", metric: storageUsed.Name, labels: "storage storage_node", where: is("holds", "guests")},
 		{alert: "StorageUnavailable", metric: storageUnavailable.Name, labels: "node storage"},
 		{alert: "BackupFailed", metric: nodeBackupFailed.Name, labels: "node", replacedBy: guestBackupFailed.Name},

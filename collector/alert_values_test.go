@@ -65,3 +65,36 @@ func TestTheExcuseOfAHealthCheckAppliesToTheCore(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// Prometheus keeps a series for 5 minutes if it vanishes during its restart. So one scrape with a stale PG would fire the alert.
+func TestActivePGsHaveASeriesForTheirAlert(t *testing.T) {
+	var m Metrics
+	m.Add(pgsUnavailable, 0)
+
+	if got := faultsOf(t, &m, nil, "CephPGsInactive", "alert"); got == nil {
+		t.Error("there is no series")
+	}
+}
+
+// A 0 would begin the wait of the rule again.
+func TestAStorageJustBelowItsOwnLimitHasNoSeriesOfHealth(t *testing.T) {
+	limit := 80.0
+	settings := normal.Settings{Alerts: map[string]normal.Alert{"StorageNearFull": {Threshold: &limit}}}
+	var past PastFaults
+	for _, step := range []struct {
+		used float64
+		want []float64
+	}{{0.81, []float64{0.81}}, {0.79, nil}} {
+		var m, forCore Metrics
+		m.Add(storageUsed, step.used, "nas", "", "backups")
+		NewAlertScrape(time.Unix(1e9, 0), m.families, settings, &Owners{}, &past).AddTo(&forCore, m.families)
+
+		var got []float64
+		for _, v := range forCore.families.Each(alertFault.Name) {
+			got = append(got, v)
+		}
+		if !slices.Equal(got, step.want) {
+			t.Errorf("at %v: got %v, want %v", step.used, got, step.want)
+		}
+	}
+}

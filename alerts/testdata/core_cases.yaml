@@ -1178,6 +1178,17 @@ cases:
       CephPGsInactive: 3m30s
     lasts: 25m
 
+  - name: PGs are below min_size in two of three scrapes, because OSDs flap
+    remote: true
+    series:
+      - 1 ceph_pg_active = 128 128 128 120 120 128 120 120 128 120 120 128 120 120 128 120 120 128 120 120 128 120 120 128 120 120 128 128x240
+      - 1 ceph_pg_total = 128
+      - 1 ceph_pg_peered = 0 0 0 8 8 0 8 8 0 8 8 0 8 8 0 8 8 0 8 8 0 8 8 0 8 8 0 0x240
+    fires:
+      CephPGsInactive: 2m45s
+    lasts: 6m30s
+    ends: 10m
+
   - name: a pool falls below min_size during a merge
     remote: true
     series:
