@@ -247,7 +247,7 @@ groups:
       - alert: CephIOPaused
         expr: count_over_time(group by (cluster) (quorate_alert_value{alert="CephIOPaused"})[320s:15s]) > 12
         for: 0s
-        keep_firing_for: 1m
+        keep_firing_for: 2m
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: Reads and writes in Ceph are paused
