@@ -17,7 +17,7 @@ type ups struct {
 	forced    bool          // the primary has set FSD
 	killPower bool          // it has also written its POWERDOWNFLAG
 	cycling   bool          // the output is about to go off, or stays off for some seconds
-	isMarked  bool          // the primary has the file on-battery
+	marked    []*node       // in the file on-battery of the primary; nil without that file
 }
 
 // Times of the UPS and of NUT.
@@ -103,9 +103,9 @@ func (w *world) startUpsmon(n *node) {
 	if n == w.ups.primary {
 		w.ups.forced = false
 		w.ups.killPower = false
-		if w.ups.isMarked {
-			w.ups.isMarked = false
-			w.spawn(n, w.ups.wakeOthers)
+		if marked := w.ups.marked; marked != nil {
+			w.ups.marked = nil
+			w.spawn(n, func(a *activity) { w.ups.wake(a, marked) })
 		}
 		w.spawn(n, w.ups.runPrimary)
 	} else {
@@ -131,10 +131,10 @@ func (u *ups) runPrimary(a *activity) {
 		case onBattery == !u.mains(), w.isReplay():
 		case u.mains():
 			timer.kill()
-			u.isMarked = false
+			u.marked = nil
 			w.run(n, nil, "shutdown", "--undo")
 		default:
-			u.isMarked = true
+			u.marked = slices.DeleteFunc(slices.Clone(w.nodes), func(other *node) bool { return !other.member })
 			timer = w.spawn(n, func(a *activity) {
 				a.sleep(onBatteryTimer)
 				w.spawn(n, u.runTimerScript)
@@ -154,15 +154,15 @@ func (u *ups) runPrimary(a *activity) {
 	w.halt(n, false, byQuorate)
 }
 
-// wakeOthers is the function wake of the script.
-func (u *ups) wakeOthers(a *activity) {
+// wake is the function wake of the script.
+func (u *ups) wake(a *activity, nodes []*node) {
 	for range 10 {
 		a.sleep(time.Minute)
 		if u.primary.files[shutdownScript] != "" {
 			return
 		}
-		if !u.isMarked && !u.w.quorate(u.primary) && u.w.shape.wakeOnLAN {
-			for _, n := range u.w.nodes {
+		if u.marked == nil && !u.w.quorate(u.primary) && u.w.shape.wakeOnLAN {
+			for _, n := range nodes {
 				u.w.powerOn(n)
 			}
 		}

@@ -38,12 +38,25 @@ func TestTriesOfTheScriptShareOneTimeLimit(t *testing.T) {
 }
 
 func TestAfterACrashOnBatteryTheScriptWakesTheNodesUntilThereIsQuorum(t *testing.T) {
+	// pve3 was off before the power failed, so it stays off.
+	const members = `{
+"nodename": "pve1",
+"version": 7,
+"cluster": { "name": "small", "version": 3, "nodes": 3, "quorate": 1 },
+"nodelist": {
+  "pve1": { "id": 1, "online": 1, "ip": "10.0.10.11"},
+  "pve2": { "id": 2, "online": 1, "ip": "10.0.10.12"},
+  "pve3": { "id": 3, "online": 0}
+  }
+}
+`
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"script":              exampleFiles(t)["quorate"],
 		"sleep":               "#!/bin/sh\n",
 		"quorate":             "#!/bin/sh\n",
-		"ls":                  "#!/bin/sh\necho pve1 pve2\n",
+		"cat":                 "#!/bin/sh\ntest $1 = /etc/pve/.members && set members\nexec /bin/cat $1\n",
+		"members":             members,
 		"corosync-quorumtool": "#!/bin/sh\ntest -e pve2 && echo 'Quorate:   Yes' || echo 'Quorate:   No'\n",
 		"pvenode":             "#!/bin/sh\necho \"$*\"; : >$2\n",
 	} {
@@ -53,6 +66,8 @@ func TestAfterACrashOnBatteryTheScriptWakesTheNodesUntilThereIsQuorum(t *testing
 	}
 
 	for _, step := range []struct{ event, want string }{
+		{"onbatt", ""},
+		{"boot", ""},
 		{"onbatt", ""},
 		{"wake", ""}, // the mains are still off
 		{"online", ""},
