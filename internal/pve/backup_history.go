@@ -20,8 +20,9 @@ type BackupHistory struct {
 // historyDays is the number of days on which HistoryOf looks at the backups. They cover each weekday and the end of a month.
 const historyDays = 35
 
-// PlanningDays is how far ahead a storage must have room for the backups that no job deletes.
-const PlanningDays = 90
+// PlanningDays is how far ahead a storage must have room for the backups that no job deletes. With whole weeks, the day of a weekly job
+// makes no difference.
+const PlanningDays = 91
 
 // maxHistory limits the backups that HistoryOf follows for one option of a retention. Older ones are extrapolated.
 const maxHistory = 1000

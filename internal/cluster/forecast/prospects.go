@@ -21,13 +21,14 @@ type Prospects struct {
 	Targets map[int][]string
 
 	forecaster *forecaster
+	known      map[string]bool  // the SIDs of the services that the HA manager has today
 	failovers  map[string]Guest // by SID; nil until they are needed
 }
 
 // ProspectsOf returns the prospects of changed, which is the live state with another configuration of its guests, its storages and HA. Both
 // need HA and Failover.
 func ProspectsOf(live, changed cluster.State) *Prospects {
-	p := &Prospects{State: changed, Targets: map[int][]string{}}
+	p := &Prospects{State: changed, Targets: map[int][]string{}, known: map[string]bool{}}
 	p.Guests = withBalloons(changed)
 	p.startAndStop()
 	p.move()
@@ -79,6 +80,7 @@ func (p *Prospects) updateServices() {
 	services := map[string]pve.HAService{}
 	for _, v := range p.HA.Services {
 		services[v.SID] = v
+		p.known[v.SID] = true
 	}
 
 	for _, g := range p.Guests {

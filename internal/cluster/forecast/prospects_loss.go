@@ -110,7 +110,8 @@ func (p *Prospects) casualties() (all []*Casualty, byKey map[casualtyKey]*Casual
 }
 
 // resetsAfter returns the guests of the nodes that reset themselves after a loss. Without quorum, an HA agent that has a started guest
-// lets its watchdog expire. The HA master closes its own (lost_manager_lock in PVE::HA::CRM).
+// lets its watchdog expire. A new service arms it also if it is to be stopped, because it begins in the state request_stop. The HA master
+// closes its own watchdog (lost_manager_lock in PVE::HA::CRM).
 func (p *Prospects) resetsAfter(lost cluster.Node) (all []Casualty) {
 	if p.Votes == nil || !lost.Online {
 		return nil
@@ -122,7 +123,7 @@ func (p *Prospects) resetsAfter(lost cluster.Node) (all []Casualty) {
 
 	isArmed := map[string]bool{}
 	for node, services := range p.forecaster.onNode {
-		isArmed[node] = slices.ContainsFunc(services, func(v *service) bool { return v.guest.IsOn() })
+		isArmed[node] = slices.ContainsFunc(services, func(v *service) bool { return v.guest.IsOn() || !p.known[v.SID] })
 	}
 	for _, g := range p.Guests {
 		if g.Node != lost.Name && isArmed[g.Node] && !p.IsOffline(g.Node) {

@@ -38,6 +38,18 @@ func TestAGuestGoesUnderHAOnlyIfItCanStartElsewhere(t *testing.T) {
 	refusedFor(t, w, "", "HAFailoverImpossible")
 }
 
+func TestTheStartOfAnHAGuestNamesItsMissingFailover(t *testing.T) {
+	for _, state := range []string{"stopped", "disabled"} {
+		w := busyWorld(t, pvesim.V93, "state: started", "state: "+state)
+		w.Spec = busyFile(t)
+		expect(t, w, showPlan, operation.ExitOK).mustNotSay(t, "failover")
+
+		addPCIDevice(w, 100)
+		w.Fake.Advance(time.Minute)
+		expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) gets no failover: if pve1 fails, it stays off: the PCI device")
+	}
+}
+
 func TestTheFirstHAGuestOfANodeNeedsQuorumAfterALoss(t *testing.T) {
 	testkit.Slow(t)
 	shape := seededShape{Version: pvesim.V93, Nodes: 2, Links: 1, Container: true}
@@ -47,6 +59,10 @@ func TestTheFirstHAGuestOfANodeNeedsQuorumAfterALoss(t *testing.T) {
 	w.Spec = underHA.parse(t, 2)
 	o := refusedFor(t, w, "", "QuorumWouldBeLost", "ct:201 (dns) would not survive the loss of pve2: pve1 has an HA guest, so it resets itself")
 	o.mustNotSay(t, "vm:200")
+
+	stopped, _ := underHA.with("state: started", "state: stopped")
+	w.Spec = stopped.parse(t, 2)
+	refusedFor(t, w, "", "QuorumWouldBeLost", "ct:201 (dns) would not survive the loss of pve2")
 
 	w.Spec = underHA.parse(t, 3)
 	expect(t, w, showPlan, operation.ExitOK).mustNotSay(t, "would not survive")
@@ -90,11 +106,27 @@ func TestAJobFollowsAFailover(t *testing.T) {
 	w := busyWorld(t, pvesim.V93, "all: true", "vmids: [100, 201]")
 	pinned := []string{"all: true", "vmids: [100, 201], node: pve1"}
 	w.Spec = busyFile(t, pinned...)
-	refusedFor(t, w, "", "BackupsWouldEnd", "vm:100 (db) is not backed up after a failover to pve2 or pve3").mustNotSay(t, "ct:201")
+	refusedFor(t, w, "", "BackupsWouldEnd", "vm:100 (db) is not backed up to nas after a failover to pve2 or pve3").mustNotSay(t, "ct:201")
 	expect(t, w, applyYes("--accept no-backup"), operation.ExitOK)
 
 	w.Spec = busyFile(t, append(pinned, "  backup:", "  containers: [{vmid: 201, ha: {state: started}}]\n  backup:")...)
-	expect(t, w, applyYes(""), operation.ExitOK, "ct:201 (dns) is not backed up after a failover").mustNotSay(t, "vm:100 (db) is not")
+	expect(t, w, applyYes(""), operation.ExitOK, "ct:201 (dns) is not backed up to nas after a failover").mustNotSay(t, "vm:100 (db) is not")
+}
+
+func TestASecondJobDoesNotHideThatAJobNoLongerFollowsAFailover(t *testing.T) {
+	withJobs := func(first, second string) []string {
+		return []string{"all: true}", "vmids: [100]" + first + "}, {id: quick, schedule: '05:00', storage: local, vmids: [100], prune: {last: 1}" + second + "}"}
+	}
+	w := busyWorld(t, pvesim.V93, "all: true", "vmids: [100]")
+	w.Fake.FillStorage("local", 100<<30, 0, 0)
+	w.Fake.Advance(time.Minute)
+	w.Spec = busyFile(t, withJobs("", ", node: pve1")...)
+	expect(t, w, showPlan, operation.ExitOK).mustNotSay(t, "failover")
+
+	w.Spec = busyFile(t, withJobs("", "")...)
+	expect(t, w, applyYes(""), operation.ExitOK)
+	w.Spec = busyFile(t, withJobs(", node: pve1", "")...)
+	refusedFor(t, w, "", "BackupsWouldEnd", "vm:100 (db) is not backed up to nas after a failover to pve2 or pve3")
 }
 
 func TestAVMGetsNoValuesWithWhichItCannotStart(t *testing.T) {
@@ -139,6 +171,18 @@ func TestAJobDoesNotFillItsStorage(t *testing.T) {
 	expect(t, w, showPlan, operation.ExitOK).mustNotSay(t, "can fill")
 }
 
+func TestAWeeklyJobNeedsNoMoreRoomOnAnotherDay(t *testing.T) {
+	days := []string{"mon", "tue", "wed", "thu", "fri", "sat", "sun"}
+	w := busyWorld(t, pvesim.V93, `"02:00"`, "sun 02:00")
+	w.Fake.FillStorage("nas", 100<<30, 99<<30, 0)
+	for i, day := range days {
+		byHand(t, w, "PUT /cluster/backup/nightly schedule="+day)
+		w.Fake.Advance(time.Minute)
+		w.Spec = busyFile(t, `"02:00"`, days[(i+1)%len(days)])
+		expect(t, w, showPlan, operation.ExitOK, "1 to change").mustNotSay(t, "can fill")
+	}
+}
+
 func TestACopiedEntryGetsNoAddressOfALiveGuest(t *testing.T) {
 	w := busyWorld(t, pvesim.V93)
 	w.Fake.SetConfig(200, "net0", "virtio=BC:24:11:00:02:00,bridge=vmbr0")
@@ -170,5 +214,5 @@ func TestAVMWithItsMACAddressInTheFileCanBeRenamed(t *testing.T) {
 func TestARunThatAddsAFailoverDoesNotStopAtItsJob(t *testing.T) {
 	w := busyWorld(t, pvesim.V93, "all: true", "vmids: [100]", ", ha: {state: started, group: web}", "")
 	w.Spec = busyFile(t, "all: true", "vmids: [100], node: pve1")
-	expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) is not backed up after a failover")
+	expect(t, w, applyYes(""), operation.ExitOK, "vm:100 (db) is not backed up to nas after a failover")
 }

@@ -40,7 +40,7 @@ func TestASavedPlanIsJudgedByTheClusterOfToday(t *testing.T) {
 	_, applySaved = planToApply(t, w)
 	must(t, w.Fake.CrashOSD(2, false))
 	w.Fake.Advance(2 * time.Minute)
-	refused(t, w, applySaved, "cannot change the rack", "OSD_DOWN")
+	gateRefuses(t, w, applySaved, "CephNotHealthy", "cannot change the rack", "OSD_DOWN")
 }
 
 func TestASavedPlanDeletesOnlyTheBackupsThatItNames(t *testing.T) {

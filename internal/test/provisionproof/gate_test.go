@@ -77,11 +77,17 @@ func applyYes(flags string) func(context.Context, *provision.Session) (int, erro
 // refusedFor runs `apply --yes` with flags. The gate must refuse it with each of some codes, which are separated by blanks.
 func refusedFor(t *testing.T, w *World, flags, codes string, says ...string) outcome {
 	t.Helper()
+	return gateRefuses(t, w, applyYes(flags), codes, says...)
+}
+
+// gateRefuses is refusedFor with any command.
+func gateRefuses(t *testing.T, w *World, run command, codes string, says ...string) outcome {
+	t.Helper()
 	var log bytes.Buffer
 	writes := len(w.Writes())
 	o := expect(t, w, func(ctx context.Context, s *provision.Session) (int, error) {
 		s.Log = slog.New(slog.NewJSONHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-		return applyYes(flags)(ctx, s)
+		return run(ctx, s)
 	}, operation.ExitError, says...)
 	if wrote := w.Writes()[writes:]; len(wrote) > 0 {
 		t.Errorf("the command was refused, but sent %v", wrote)
@@ -249,7 +255,8 @@ func TestYesAloneLosesNoBackup(t *testing.T) {
 	w.Fake.AddBackups("nas", 100, 10)
 
 	w.Spec = busyFile(t, "all: true", "vmids: [100], prune: {daily: 7}")
-	said := expect(t, w, applyYes(""), operation.ExitError, "vm:200 (mail) is no longer backed up to nas by job nightly", "ct:201 (dns) is no longer",
+	said := refusedFor(t, w, "", "BackupsWouldEnd BackupsWouldBeDeleted",
+		"vm:200 (mail) is no longer backed up to nas by job nightly", "ct:201 (dns) is no longer",
 		"vm:100 (db) loses 4 backups on nas", "--accept backups-deleted,no-backup").said
 	if n := strings.Count(said, "nas:backup/vzdump-qemu-100-"); n != 4 {
 		t.Errorf("the plan names %d backups:\n%s", n, said)

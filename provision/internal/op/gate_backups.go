@@ -106,6 +106,8 @@ func (c configuration) scheduledJobs() (all []*scheduledJob) {
 // A backupComparison compares the backups of the guests before and after the plan.
 type backupComparison struct {
 	*comparison
+	jobsBefore, jobsAfter []*scheduledJob
+
 	rows     map[int]pve.Resource    // by VMID
 	defaults map[string]pve.Settings // by node
 	hasMoved map[string]bool         // the guests that an earlier step of the run moves, by SID
@@ -124,7 +126,8 @@ func (c *comparison) compareBackups() error {
 		return nil
 	}
 	b := &backupComparison{
-		comparison: c, rows: map[int]pve.Resource{}, hasMoved: map[string]bool{}, growths: map[storageOnNode]growth{},
+		comparison: c, jobsBefore: jobsBefore, jobsAfter: jobsAfter,
+		rows: map[int]pve.Resource{}, hasMoved: map[string]bool{}, growths: map[storageOnNode]growth{},
 		histories: map[string]pve.BackupHistory{}, stored: map[storageOnNode]listedBackups{},
 	}
 	b.unread = cmp.Or(b.readRows(), b.readDefaults())
@@ -143,10 +146,7 @@ func (c *comparison) compareBackups() error {
 		before := b.runsOf(p.before, jobsBefore, c.live.ha)
 		after := b.runsOf(p.after, jobsAfter, c.planned.ha)
 		b.addGrowth(p, before, after)
-		had, has := b.unsavedOn(c.before, p.before, jobsBefore), b.unsavedOn(c.after, p.after, jobsAfter)
-		if len(has) > len(had) && before.targets() != nil && after.targets() != nil {
-			b.judgeFailoverEnd(p, has, slices.Concat(before, after))
-		}
+		b.compareAfterFailover(p, before, after)
 		for _, p.after.Node = range c.after.NodesOf(p.after) {
 			b.compareRuns(p, before, b.runsOf(p.after, jobsAfter, c.planned.ha))
 		}
@@ -155,23 +155,29 @@ func (c *comparison) compareBackups() error {
 	return b.unread
 }
 
-// unsavedOn returns the nodes to which a guest can fail over, and on which no job backs it up.
-func (b *backupComparison) unsavedOn(p *forecast.Prospects, guest pve.Guest, jobs []*scheduledJob) (nodes []string) {
-	for _, guest.Node = range p.FailoverOf(guest).Nodes() {
-		if b.runsOf(guest, jobs, haConfig{}).targets() == nil {
-			nodes = append(nodes, guest.Node)
+// compareAfterFailover names a guest whose backups to a target would end with a failover to more nodes than before. A new target counts
+// only on nodes without any job. It refuses that, unless the failover is new: the guest was off then.
+func (b *backupComparison) compareAfterFailover(p guestPair, before, after backupRuns) {
+	for _, target := range after.targets() {
+		unsavedOn := func(failover forecast.Guest, guest pve.Guest, jobs []*scheduledJob) (nodes []string) {
+			for _, guest.Node = range failover.Nodes() {
+				if runs := b.runsOf(guest, jobs, haConfig{}); runs.targets() == nil || before.to(target) != nil && runs.to(target) == nil {
+					nodes = append(nodes, guest.Node)
+				}
+			}
+			return nodes
 		}
-	}
-	return nodes
-}
+		old := b.before.FailoverOf(p.before)
+		had, has := unsavedOn(old, p.before, b.jobsBefore), unsavedOn(b.after.FailoverOf(p.after), p.after, b.jobsAfter)
+		if len(has) <= len(had) || before.targets() == nil {
+			continue
+		}
 
-// judgeFailoverEnd names a guest whose backups would end with a failover to more nodes than before. It refuses that, unless the
-// failover is new: the guest was off then.
-func (b *backupComparison) judgeFailoverEnd(p guestPair, nodes []string, runs backupRuns) {
-	v := b.verdictOfRuns(p, runs...)
-	b.name(v, engine.NoBackup, p.after, "is not backed up after a failover to %s", human.Either(nodes))
-	if b.before.FailoverOf(p.before).Target != "" && b.Planned != nil { // in a run, an earlier step can have added the failover
-		b.refuseEnd(v)
+		v := b.verdictOfRuns(p, slices.Concat(before, after)...)
+		b.name(v, engine.NoBackup, p.after, "is not backed up to %s after a failover to %s", target, human.Either(has))
+		if old.Target != "" && b.Planned != nil { // in a run, an earlier step can have added the failover
+			b.refuseEnd(v)
+		}
 	}
 }
 

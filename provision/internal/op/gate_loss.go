@@ -11,23 +11,23 @@ import (
 	"github.com/quorate/quorate/provision/engine"
 )
 
-// compareFailovers names the guests for which the loss of their own node gets worse. It refuses that, unless the guest is new, or the file
-// keeps it on its node with the state ignored or a restricted group.
+// compareFailovers names the guests for which the loss of their own node gets worse. It refuses that, unless the guest is new, or under
+// HA and off today, or the file keeps it on its node with the state ignored or a restricted group.
 func (c *comparison) compareFailovers(pairs []guestPair) (unread error) {
 	var short []*engine.Decision // for the guests that get short of memory
 	relieved := 0
 	for _, p := range pairs {
 		guest := p.after
 		before, after := c.before.FailoverOf(p.before), c.after.FailoverOf(guest)
-		onlyStarts := !before.HA && c.live.ha.manages(guest) // HA moves a stopped guest too
+		onlyStarts := !before.HA && c.live.ha.manages(guest)
 		isCreated := c.isNew[guest.SID()] && c.Planned == nil
-		if !guest.IsOn() || onlyStarts || isCreated {
+		if !guest.IsOn() || isCreated {
 			continue
 		}
 		if slices.ContainsFunc(before.Reasons, isOfMemory) && after.Outcome == forecast.Starts {
 			relieved++
 		}
-		if after.Outcome == forecast.OutcomeUnknown && before.Outcome != after.Outcome && c.live.Failover.Unread != nil {
+		if after.Outcome == forecast.OutcomeUnknown && before.Outcome != after.Outcome && !onlyStarts && c.live.Failover.Unread != nil {
 			unread = fmt.Errorf("cannot check the failover of %s: %w", guest, c.live.Failover.Unread)
 		}
 
@@ -40,7 +40,7 @@ func (c *comparison) compareFailovers(pairs []guestPair) (unread error) {
 			v := c.verdictOfStart(guest, issue, causesOfMove(guest)...)
 			v.Impacts = append(v.Impacts, impact(engine.NoFailover, guest, "%s failover: if %s fails, it %s: %s", verb, guest.Node, after.Outcome.Words(), issue.Text))
 			switch {
-			case after.Target == "", c.isNew[guest.SID()]:
+			case after.Target == "", onlyStarts, c.isNew[guest.SID()]:
 				c.debug("a guest without a failover is only named", "guest", guest.SID())
 			case isOfMemory(issue):
 				short = append(short, v)
