@@ -70,10 +70,12 @@ groups:
 
       # The nodes with quorum have lost a node, and it was not shut down. An exporter that has seen how the node left overrules the others.
       # A node whose exporter answers, but whose corosync does not, counts too. The value is the number of its guests, or 0 if that is unknown.
+      # After three answers with the fault, a lost scrape does not begin the wait again.
       - alert: NodeDown
         expr: |
           max by (cluster, node) (quorate_node_down{departure!=""} or on (cluster, node) quorate_node_down or quorate_node_corosync_down
-          or last_over_time(quorate_node_down[35m]) and on (cluster, node) ALERTS{alertname="NodeDown", alertstate="firing"}
+          or last_over_time(quorate_node_down[35m]) and on (cluster, node)
+            (ALERTS{alertname="NodeDown", alertstate="firing"} or count_over_time(quorate_node_down[2m]) > 2)
           unless on (cluster) pve_cluster_quorum == 1) - 1 >= 0
         for: 30s
         keep_firing_for: 2m
@@ -350,9 +352,12 @@ groups:
     interval: 15s
     rules:
       # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
-      # That time begins again when a node joins or leaves, so the end is delayed.
+      # That time begins again when a node joins or leaves, so the end is delayed. After three answers with the fault, one scrape may be lost.
       - alert: HAManagerDead
-        expr: max by (cluster) (quorate_alert_value{alert="HAManagerDead"} >= 150)
+        expr: |
+          max by (cluster) (quorate_alert_value{alert="HAManagerDead"} >= 150
+          or last_over_time(quorate_alert_value{alert="HAManagerDead"}[25s]) >= 150
+            and count_over_time((quorate_alert_value{alert="HAManagerDead"} >= 150)[2m:15s]) > 2)
         for: 30s
         keep_firing_for: 5m
         labels: {severity: critical, subject: ha}
@@ -395,11 +400,12 @@ groups:
       # A guest is off, but no task has stopped it. It counts if it is under HA, has "Start at boot", was killed for lack of memory, or ran when
       # its node failed and that node is back. The exporter reports a failed start at once, a crash after 30 s, and other cases after 150 s.
       # It excuses a guest with the tag no-alert, one that waits for "Start all", and one in a failover, which HAFailoverFailed reports.
-      # The range of 90 s drops the value from before a pause of this machine.
+      # The range of 90 s drops the value from before a pause of this machine. After three answers with the fault, a lost scrape does not begin the wait again.
       - alert: GuestDown
         expr: |
           max by (cluster, id, name, tags, resource_pool) (quorate_alert_value{alert="GuestDown"} and last_over_time(quorate_alert_value{alert="GuestDown"}[90s])
-            or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestDown"}[35m]) and on (cluster, id) ALERTS{alertname="GuestDown", alertstate="firing"}
+            or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestDown"}[35m]) and on (cluster, id)
+              (ALERTS{alertname="GuestDown", alertstate="firing"} or sum_over_time(quorate_alert_value{alert="GuestDown"}[2m]) > 2)
               unless on (cluster, instance) pve_cluster_quorum == 1) > 0
           unless on (cluster, id) quorate_guest_excused
         for: 30s

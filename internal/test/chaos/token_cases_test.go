@@ -67,7 +67,7 @@ const (
 	nodeIsDown   = "NodeDown pve2"
 	guestIsDown  = "GuestDown qemu/101 srv-ab"
 	nodeWasReset = "NodeRebootedUnexpectedly pve2 unknown"
-	backupFailed = "BackupFailed pve2"
+	backupFailed = "BackupFailed qemu/101 srv-ab pve2"
 	notMoved     = "HAMigrationFailed qemu/101 srv-ab pve2"
 )
 
@@ -152,8 +152,8 @@ func TestATokenTellsAShutdownFromAFailure(t *testing.T) {
 		{name: "the exporter restarts after its death", begin: dies, look: restartAt(7 * time.Minute), want: []string{nodeIsDown}},
 		{name: "it reboots with a slow clock", cluster: noHA, clockAhead: 10 * time.Minute, begin: reboots},
 		{name: "it reboots with a fast clock", cluster: noHA, clockAhead: -10 * time.Minute, begin: reboots},
-		{name: "it resets with a slow clock", cluster: quick, clockAhead: 10 * time.Minute, begin: resets, want: []string{nodeWasReset}},
-		{name: "it resets with a fast clock", cluster: quick, clockAhead: -10 * time.Minute, begin: resets, want: []string{nodeWasReset}},
+		{name: "it resets with a slow clock", cluster: quick, clockAhead: 10 * time.Minute, begin: resets, want: []string{nodeIsDown, nodeWasReset}},
+		{name: "it resets with a fast clock", cluster: quick, clockAhead: -10 * time.Minute, begin: resets, want: []string{nodeIsDown, nodeWasReset}},
 	})
 }
 

@@ -136,3 +136,27 @@ func withGaps(t *testing.T, metric, text string, starts []time.Duration) string 
 	}
 	return strings.Join(values, " ")
 }
+
+// These waits need three answers in a row. ClusterUnreachable does not fire while two of three arrive.
+func TestOutagesAreReportedWhileScrapesAreLost(t *testing.T) {
+	testkit.Slow(t)
+	const target = `cluster="lab",job="quorate",instance="token"`
+	for alert, fault := range map[string]inputSeries{
+		"NodeDown":      {Series: `quorate_node_down{node="pve3",departure="failure",` + target + `}`, Values: "1"},
+		"GuestDown":     {Series: `quorate_alert_value{alert="GuestDown",id="qemu/100",` + target + `}`, Values: "1"},
+		"HAManagerDead": {Series: `quorate_alert_value{alert="HAManagerDead",` + target + `}`, Values: "200"},
+	} {
+		for name, answers := range map[string]int{"each second": 1, "each third": 2} {
+			t.Run(alert+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				lossy := func(value string) string { return strings.Repeat(strings.Repeat(value+" ", answers)+"stale ", 20) }
+				test := coreTest{Name: alert, Interval: coreStep.String(), Input: []inputSeries{
+					{Series: fault.Series, Values: lossy(fault.Values)}, {Series: `pve_cluster_quorum{` + target + `}`, Values: lossy("1")},
+				}}
+				firing := `group(ALERTS{alertname="` + alert + `", alertstate="firing"})`
+				test.Checks = []coreCheck{{Expr: firing, At: model.Duration(90 * time.Second), Want: []coreSample{{"{}", 1}}}}
+				test.run(t, alert)
+			})
+		}
+	}
+}

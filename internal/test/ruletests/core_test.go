@@ -59,6 +59,7 @@ func TestCoreHasNoExpressionAbove300Characters(t *testing.T) {
 		"ClusterUnreachable":     "only Prometheus sees that no exporter answers, or that its targets have vanished",
 		"QuorateClustersMixed":   "only Prometheus sees which exporters have the same label cluster",
 		"NodeNotMonitored":       "only Prometheus sees which nodes are its targets",
+		"NodeDown":               "it holds its alert without quorum, and only Prometheus sees which scrapes were lost",
 		"GuestDown":              "it holds its alert without quorum, and repeats the labels of its guest for that",
 		"HAFailoverFailed":       "it holds its alert without HA's state, and repeats the labels of its guest for that",
 		"MigrationNotConverging": "it judges a trend, and takes the labels of its guest from another series",
