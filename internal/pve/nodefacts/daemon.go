@@ -119,6 +119,9 @@ func (r *Reader) readGuarded(ctx context.Context, t task, n Node) (isHeld bool) 
 	if api.hasRun {
 		r.endHolds(n.Name, "the same request was answered", func(other *hold) bool { return other == repeated })
 	}
+	if t.lane() == OfGuests { // no VM may be due now, so that nothing was sent
+		r.endHolds(n.Name, "pvedaemon answers, and ends a request about a VM by itself", func(other *hold) bool { return other == repeated })
+	}
 	return false
 }
 
