@@ -60,8 +60,8 @@ func (b *connectBundle) follow(notes string) {
 	b.run(strings.Replace(command[1], "LIST", "ceph,pve", 1))
 
 	notes = b.merge()
-	rules, err := os.ReadFile(filepath.Join(b.file.BundleDir, "rules/core.yaml"))
-	if err != nil || notes != "" || !strings.Contains(string(b.file.Text), "ceph_.+") || !strings.Contains(string(rules), "quorate_compat_ceph_") {
+	panels, err := os.ReadFile(filepath.Join(b.file.BundleDir, "dashboards/quorate-ceph.json")) // the core reads no such metric
+	if err != nil || notes != "" || !strings.Contains(string(b.file.Text), "ceph_.+") || !strings.Contains(string(panels), "quorate_compat_ceph_") {
 		b.Errorf("the advice does not work: %v, %s\n%s", err, notes, b.file.Text)
 	}
 }

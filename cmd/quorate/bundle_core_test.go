@@ -109,7 +109,7 @@ func TestBundleAdaptsEachCoreAlert(t *testing.T) {
 		}
 	}
 
-	if text, err := os.ReadFile(filepath.Join("rules", alerts.CoreFile)); err != nil || !strings.Contains(string(text), "\n\n      # An OSD is down") {
+	if text, err := os.ReadFile(filepath.Join("rules", alerts.CoreFile)); err != nil || !strings.Contains(string(text), "\n\n      # An OSD has been down") {
 		t.Errorf("comments or empty lines are lost: %v\n%s", err, text)
 	}
 }

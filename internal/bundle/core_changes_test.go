@@ -38,7 +38,7 @@ groups:
 	}
 
 	changed, want := rules["StorageNearFull"], map[string]string{"severity": "critical", "subject": "backups", "team": "storage"}
-	if changed.For != "12h" || !maps.Equal(changed.Labels, want) || rules["StorageFull"].For != "5m" || rules["Own"].Expr != "up == 0" {
+	if changed.For != "12h" || !maps.Equal(changed.Labels, want) || rules["StorageFull"].For != "15s" || rules["Own"].Expr != "up == 0" {
 		t.Errorf("StorageNearFull is %+v, and the user's rule %+v", changed, rules["Own"])
 	}
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "quorate serve --alerts") {

@@ -142,7 +142,9 @@ func TestRecordedClustersAreUnderstood(t *testing.T) {
 	for _, state := range []string{"ceph-healthy", "healthy", "no-quorum", "node3-lost-90s", "service-error-node3-lost"} {
 		t.Run(state, func(t *testing.T) {
 			api := newRecorded(t, state)
-			c := TakeInventory(t.Context(), []Target{{Name: "pve1", API: api}, {Name: "pve2", API: api}, {Name: "pve3", API: api}}, Want{VMs: AllVMs})
+			targets := []Target{{Name: "pve1", API: api}, {Name: "pve2", API: api}, {Name: "pve3", API: api}}
+			c := TakeInventory(t.Context(), targets, Want{VMs: AllVMs})
+			c.ReadGuestConfigs(t.Context(), targets)
 			if state == "ceph-healthy" { // has an erasure-coded pool, whose chunks are in no reply of the API
 				if err := c.Ceph.DataChunks.Err(); !errors.Is(err, ErrNotRead) {
 					t.Errorf("the data chunks without a shell: %v, want %v", err, ErrNotRead)
