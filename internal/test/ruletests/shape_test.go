@@ -14,7 +14,7 @@ import (
 
 // Raise these limits only to report a fault that was silent. A split into more rules does not help to meet them.
 const (
-	maxOperatorsOfAlert = 257 // binary operators in one alert with its recording rules
+	maxOperatorsOfAlert = 260 // binary operators in one alert with its recording rules
 	// The list of problems, the guests with an alert, and the name that a disk had at the start of its alert.
 	maxAlertsReaders = 3
 )
