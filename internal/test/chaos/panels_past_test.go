@@ -219,7 +219,7 @@ func TestInTheMorningClusterListsTheFaultsOfTheNightInOrder(t *testing.T) {
 		"GuestDown qemu/101 srv-ab: ended",
 		"CephOSDDown osd.2: ended",
 		"VMStoppedByError qemu/101 srv-ab: ended",
-		"BackupFailed pve2: ended",
+		"BackupFailed qemu/101 srv-ab pve2: ended",
 		"NodeStatusUnknown pve2: ended",
 		"GuestDown qemu/101 srv-ab: ended",
 		"NodeDown pve2: ended",

@@ -62,11 +62,11 @@ func TestAnOldTaskExcusesNoFailure(t *testing.T) {
 	playBothWays(t, []bothCase{
 		{
 			name: "a reset long after a bulk shutdown", cluster: quick, begin: resetsAfterBulk(7 * time.Minute), lasts: 13 * time.Minute,
-			want: []string{plainGuestIsDown, nodeHasBooted},
+			want: []string{nodeIsDown, plainGuestIsDown, nodeHasBooted},
 		},
 		{
 			name: "a reset soon after a bulk shutdown", cluster: quick, begin: resetsAfterBulk(3 * time.Minute), lasts: 9 * time.Minute,
-			want: []string{plainGuestIsDown}, onlyPackage: []string{nodeHasBooted}, because: stopAllIsRecent,
+			want: []string{nodeIsDown, plainGuestIsDown}, onlyPackage: []string{nodeHasBooted}, because: stopAllIsRecent,
 		},
 		{name: "an unseen loss after a bulk shutdown", cluster: quick, begin: diesAfterBulk, restartsAt: 2*time.Minute + restartTime, lasts: 6 * time.Minute, want: down},
 		{name: "a shutdown of a guest that timed out", begin: afterTimeout, lasts: 12 * time.Minute, want: down},
