@@ -352,12 +352,9 @@ groups:
     interval: 15s
     rules:
       # There are HA guests, but no HA manager has worked for 150 s. Another node normally takes over within 130 s.
-      # That time begins again when a node joins or leaves, so the end is delayed. After three answers with the fault, one scrape may be lost.
+      # That time begins again when a node joins or leaves, so the end is delayed. Once the exporter has seen the whole wait, one scrape may be lost.
       - alert: HAManagerDead
-        expr: |
-          max by (cluster) (quorate_alert_value{alert="HAManagerDead"} >= 150
-          or last_over_time(quorate_alert_value{alert="HAManagerDead"}[25s]) >= 150
-            and count_over_time((quorate_alert_value{alert="HAManagerDead"} >= 150)[2m:15s]) > 2)
+        expr: max by (cluster) (quorate_alert_value{alert="HAManagerDead"} >= 150 or last_over_time(quorate_alert_value{alert="HAManagerDead"}[25s]) >= 180)
         for: 30s
         keep_firing_for: 5m
         labels: {severity: critical, subject: ha}
@@ -405,7 +402,7 @@ groups:
         expr: |
           max by (cluster, id, name, tags, resource_pool) (quorate_alert_value{alert="GuestDown"} and last_over_time(quorate_alert_value{alert="GuestDown"}[90s])
             or on (cluster, id) last_over_time(quorate_alert_value{alert="GuestDown"}[35m]) and on (cluster, id)
-              (ALERTS{alertname="GuestDown", alertstate="firing"} or sum_over_time(quorate_alert_value{alert="GuestDown"}[2m]) > 2)
+              (ALERTS{alertname="GuestDown", alertstate="firing"} or count_over_time((quorate_alert_value{alert="GuestDown"} > 0)[2m:15s]) > 2)
               unless on (cluster, instance) pve_cluster_quorum == 1) > 0
           unless on (cluster, id) quorate_guest_excused
         for: 30s
