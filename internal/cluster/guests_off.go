@@ -19,7 +19,12 @@ const (
 // IsOff reports whether a guest without HA is off without an explanation. These are explanations: the guest is a template, is hibernated,
 // is locked by a running task or has the tag no-alert; or its node is offline, does not answer, or still starts its guests and has not tried this one.
 func (s State) IsOff(g pve.Guest) bool {
-	return g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g) && (!s.mayStartGuests(g.Node) || s.hasFailedToStart(g))
+	return s.IsOffOrAwaitsStart(g) && (!s.mayStartGuests(g.Node) || s.hasFailedToStart(g))
+}
+
+// IsOffOrAwaitsStart is IsOff without the explanation that the node of the guest still starts its guests.
+func (s State) IsOffOrAwaitsStart(g pve.Guest) bool {
+	return g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g)
 }
 
 // hasFailedToStart reports whether the last start of a guest has failed, on its node and since the boot of that node.
@@ -68,12 +73,27 @@ func HasNoAlertTag(g pve.Guest) bool { return slices.Contains(strings.Split(g.Ta
 func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time) {
 	const settled = 3 * time.Minute // for this long after a start, Proxmox VE can still show the guest as stopped
 	if s.IsOff(g) && onBoot && started.After(stopped) && (s.At.Sub(started) > settled || s.hasFailedToStart(g)) {
-		s.Crashed = append(s.Crashed, g)
-		if s.lastStarts == nil {
-			s.lastStarts = map[int]time.Time{}
-		}
-		s.lastStarts[g.VMID] = started
+		s.addCrashed(g, started)
 	}
+}
+
+// AddFailedStart is AddCrashed for a guest with "Start at boot" whose last task is a start that has failed. It reports whether that was
+// since the boot of its node. Otherwise it adds nothing.
+func (s *State) AddFailedStart(g pve.Guest, at time.Time) bool {
+	n, _ := s.Node(g.Node)
+	counts := s.IsOffOrAwaitsStart(g) && s.At.Sub(at) < n.UpFor()
+	if counts {
+		s.addCrashed(g, at)
+	}
+	return counts
+}
+
+func (s *State) addCrashed(g pve.Guest, started time.Time) {
+	s.Crashed = append(s.Crashed, g)
+	if s.lastStarts == nil {
+		s.lastStarts = map[int]time.Time{}
+	}
+	s.lastStarts[g.VMID] = started
 }
 
 // taskListDelay is how long after the stop of a guest its stop task can take to end and to appear in the task lists.
@@ -92,7 +112,7 @@ func (s State) CrashedGuests() []pve.Guest {
 		g, _ := s.Guest(end.VMID)
 		isOff := s.IsOff(g) && (s.At.Sub(end.At) > taskListDelay || s.hasFailedToStart(g))
 		if end.IsInterrupted { // it waits neither for "Start all" nor for a stop task
-			isOff = g.IsOff() && s.isWatched(g) && !s.HasReasonForLock(g)
+			isOff = s.IsOffOrAwaitsStart(g)
 		}
 		if isOff && !listed[g.VMID] {
 			listed[g.VMID] = true

@@ -23,6 +23,7 @@ const maxParallelGuests = 6
 type stoppedGuest struct {
 	onBoot           bool
 	started, stopped time.Time
+	hasFailed        bool // its last task is a start that has failed
 	err              error
 }
 
@@ -31,7 +32,7 @@ type stoppedGuest struct {
 func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (err error) {
 	var off []pve.Guest
 	for _, g := range s.Guests {
-		if s.IsOff(g) {
+		if s.IsOffOrAwaitsStart(g) {
 			off = append(off, g)
 		}
 	}
@@ -39,10 +40,11 @@ func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (e
 		return readStopped(ctx, c.Nodes.API(s.SourceNode), g), nil // the error is in the result
 	})
 	for i, g := range found {
-		if g.err == nil {
+		switch {
+		case g.err != nil:
+			err = cmp.Or(err, fmt.Errorf("%s: %w", off[i], g.err))
+		case !g.hasFailed || !s.AddFailedStart(off[i], g.started):
 			s.AddCrashed(off[i], g.onBoot, g.started, g.stopped)
-		} else if err == nil {
-			err = fmt.Errorf("%s: %w", off[i], g.err)
 		}
 	}
 	return err
@@ -60,7 +62,7 @@ func readStopped(ctx context.Context, api pve.API, g pve.Guest) stoppedGuest {
 		return stoppedGuest{err: err}
 	}
 	started, stopped := tasks.Last()
-	return stoppedGuest{onBoot: true, started: started, stopped: stopped}
+	return stoppedGuest{onBoot: true, started: started, stopped: stopped, hasFailed: tasks.Newest().IsFailedStart()}
 }
 
 // readNames fills in missing names of guests from their configuration files, which it reads over SSH. from is the node on which it
