@@ -44,9 +44,6 @@ func lowest(selector string) string { return `min_over_time(` + selector + `[$__
 // highest is lowest for a metric whose fault is a high value.
 func highest(selector string) string { return `max_over_time(` + selector + `[$__rate_interval])` }
 
-// current returns the selector itself. It stands in for lowest and highest in a tile or a table.
-func current(selector string) string { return selector }
-
 // nodeFromID adds the label node="pve1" to series with the label id="node/pve1".
 func nodeFromID(expr string) string {
 	return `label_replace(` + expr + `, "node", "$1", "id", "node/(.+)")`

@@ -108,7 +108,7 @@ func TestThePageHasTheBackupsOfALostNodeAfterTheFailover(t *testing.T) {
 	_, lost, _ := strings.Cut(page.Body.String(), `<div class="lost"`)
 	lost, _, _ = strings.Cut(textOf(lost), "|Ceph|")
 	lost = regexp.MustCompile(`\w+ \w+ ago`).ReplaceAllString(lost, "AGE") // the page has the real clock, and the demo its own
-	for _, want := range []string{"|vm:104 (ci-runner)|AGE|", "|vm:103 (db1)|now on pve2|AGE|"} {
+	for _, want := range []string{"|vm:104 (ci-runner)|starts at boot|task OK, AGE|", "|vm:103 (db1)|now on pve2|task OK, AGE|"} {
 		if !strings.Contains(lost, want) {
 			t.Errorf("the box of pve3 lacks %q: %s", want, lost)
 		}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -41,7 +42,7 @@ func (m *model) add(during Interval, pattern string, value func(time.Time) float
 }
 
 func (m *model) addAlways(during Interval, pattern string, value func(time.Time) float64, name string, pairs ...string) {
-	all := append(append(pairs, labels.MetricName, name), m.target...)
+	all := append(append(pairs, prommodel.MetricNameLabel, name), m.target...)
 	if pattern != "" {
 		pattern = name + pattern
 	}
