@@ -167,7 +167,7 @@ func seedsFrom(first uint64, n int) (all []uint64) {
 
 // Scrapes and evaluations are left out if their result is known. That must change no alert and no message.
 func TestShortcutsChangeNothing(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	b := testBundle(t)
 	p := plan{seed: 2, aftermath: longAftermath, shape: shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 1, links: 2, ha: true, master: 1, bootTime: time.Minute}}

@@ -116,7 +116,7 @@ func TestThePageHasTheBackupsOfALostNodeAfterTheFailover(t *testing.T) {
 }
 
 func TestEachFaultOfTheDemoIsShownAndRepaired(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	t.Parallel()
 	examples := strings.NewReplacer("NODE", "2", "LINK", "1", "OSD", "0", "VMID", "110")
 	for _, f := range DemoFaults() {

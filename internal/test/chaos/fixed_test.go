@@ -12,7 +12,7 @@ import (
 const (
 	firstFixedSeed = 900001
 	fixedSeeds     = 100
-	sampledSeeds   = 10
+	sampledSeeds   = 3
 	baselineFile   = "testdata/baseline.txt"
 )
 

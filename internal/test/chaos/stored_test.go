@@ -18,7 +18,7 @@ import (
 const timings = 3
 
 // sampledPlans is the number of stored plans that CI plays.
-const sampledPlans = 20
+const sampledPlans = 6
 
 // CI plays a sample, with one timing for each plan. The release check plays all plans with all timings.
 func TestStoredPlansHaveNoNewViolation(t *testing.T) {

@@ -130,7 +130,7 @@ func withReplicationJob(g *guest) func(string, any) any {
 
 // The requests are those of a run without a fault of the API, so a new one is tried too.
 func TestATokenReportsACrashWhileAnyOtherRequestHangs(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	b := coreAloneBundle(t)
 	for name, c := range map[string]slowReadCase{"later": {}, "from the start": {fromStart: true}, "without pvestatd": {deadPvestatd: true}} {
 		t.Run(name, func(t *testing.T) {
