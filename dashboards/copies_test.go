@@ -129,7 +129,7 @@ func (w walk) inputs() []input {
 	return all
 }
 
-// invented are series that the walk does not have: its lab has no quorum device, no replication and no guest that cannot fail over.
+// invented are series that the walk does not have: its lab has no quorum device, no replication, no backup server and no guest that cannot fail over.
 // Its exporters read no journal, no ports and no I/O of Ceph's clients, and export no used share by the name of a pool.
 func invented() []recording {
 	const (
@@ -137,6 +137,7 @@ func invented() []recording {
 		boot    = `node="pve1",reason="orderly",journal="read",` + target
 		network = `node="pve1",network="ceph-public",` + target
 		port    = `device="eth2",` + target
+		backup  = `id="qemu/102",storage="pbs",` + target
 	)
 	return []recording{
 		{"quorate_boot_timestamp_seconds", boot, "1+0x100"},
@@ -167,6 +168,10 @@ func invented() []recording {
 		{"corosync_qdevice_configured", target, "1+0x100"},
 		{"corosync_qdevice_cast_vote", target, "1+0x100"},
 		{"quorate_backup_timestamp_seconds", target, "1+0x100"},
+		{"quorate_guest_backup_state", backup, "8+0x100"},
+		{"quorate_guest_backups_stored", backup, "30+0x100"},
+		{"quorate_guest_backup_newest_timestamp_seconds", backup, "2+0x100"},
+		{"quorate_guest_backup_oldest_timestamp_seconds", backup, "1+0x100"},
 		{"quorate_guest_failover_info", `id="qemu/104",node="pve2",outcome="stays-off",target="pve1",` + target, "1+0x100"},
 		{"quorate_guest_failover_issue", `id="qemu/104",reason="LocalDisk",text="its local disk is not replicated",` + target, "1+0x100"},
 		{"pve_replication_info", `id="104-0",type="local",source="pve2",target="pve1",guest="qemu/104",` + target, "1+0x100"},
@@ -288,7 +293,7 @@ func TestPanelsHaveDataWithOneExporter(t *testing.T) {
 	for _, s := range w.states {
 		eachQuery(func(expr string, shows When) {
 			answered := exprTest{Expr: "count(" + of(expr, alone) + ") * 0 or vector(0)", At: at(s.step), Samples: []sample{{"{}", 0}}}
-			if s.name == unchanged && (shows == Always || shows == WithQDevice || shows == WithReplication) {
+			if s.name == unchanged && (shows == Always || shows == WithQDevice || shows == WithReplication || shows == WithBackupServer) {
 				answered = exprTest{Expr: "count(" + of(expr, alone) + ") > bool 0", At: at(s.step), Samples: []sample{{"{}", 1}}}
 			}
 			tests = append(tests, answered)
