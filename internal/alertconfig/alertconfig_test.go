@@ -64,12 +64,13 @@ func example(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, text, found := strings.Cut(string(page), "# "+Path+"\n")
-	if !found {
-		t.Fatal("docs/guides/change-alerts.md has no example")
+	for block := range strings.SplitSeq(string(page), "```") {
+		if text, isYAML := strings.CutPrefix(block, "yaml\n"); isYAML && strings.Contains(text, "\ngroups:\n") {
+			return text
+		}
 	}
-	text, _, _ = strings.Cut(text, "```")
-	return text
+	t.Fatal("docs/guides/change-alerts.md has no example with own rules")
+	return ""
 }
 
 func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
@@ -87,7 +88,9 @@ func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
 		delete(want, "quorate:"+record)
 	}
 	want["quorate:alerts_off"] = fmt.Sprint(alerts.Rule{Record: "quorate:alerts_off", Expr: `absent(ALERTS{alertname=~"GuestNotBackedUp"})`})
-	want["StorageNearFull"] = strings.ReplaceAll(before["StorageNearFull"], " 6h ", " 12h ")
+	want["StorageNearFull"] = strings.NewReplacer(" 6h ", " 12h ", "severity:warning subject:backups", "severity:critical subject:backups team:storage").
+		Replace(before["StorageNearFull"])
+	want["quorate:disk_alert"] = strings.Replace(before["quorate:disk_alert"], "without (alertstate,", "without (alertstate, team,", 1)
 	// StorageGrowth does not begin above the limit of StorageNearFull.
 	for _, name := range []string{"quorate:storage_near_full:seen", "quorate:storage_growth:seen", "quorate:storage_growth:lasting"} {
 		want[name] = strings.ReplaceAll(before[name], "> 0.9", "> 0.95")

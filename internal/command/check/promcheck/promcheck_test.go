@@ -173,7 +173,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed job name: .*job_name: proxmox",
 		"failed labels: no label cluster",
 		"failed labels: a target label node",
-		"failed rules: partly loaded: rules of backups.yaml",
+		"failed rules: partly loaded: rules of backups-stored.yaml, backups.yaml",
 		"failed Alertmanager: Prometheus has no Alertmanager")
 
 	run("none with the shipped rules and any job for Ceph", func(s *site) {
