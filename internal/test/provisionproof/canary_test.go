@@ -87,7 +87,7 @@ func TestNoSecretLeavesTheProgram(t *testing.T) {
 					t.Fatalf("errors %q; want four that have something to hide\n%s", told, stderr)
 				}
 				if code, err := s.Verify(t.Context(), nil); code != operation.ExitOK {
-					t.Fatal(code, err)
+					t.Fatalf("verify: exit %d, %v, after the errors %q\n%s", code, err, told, out)
 				}
 				seen := places{"stdout": out.String(), "stderr": stderr.String(), "errors": strings.Join(told, "\n"), "plan": plan, "log": log.String()}
 				for _, c := range w.Fake.Calls() {

@@ -326,6 +326,20 @@ func (c *configuration) setStorage(s pve.Storage) {
 	}
 }
 
+// activateUnusedStorages lets the storages count as active on which no guest has anything yet. An interrupted run may just have added one,
+// which pvestatd reports some seconds later. If it does not work, the creation of its first disk fails.
+func (c *configuration) activateUnusedStorages() {
+	isUsed := map[string]bool{}
+	for _, guest := range c.Failover.Guests {
+		for _, n := range guest.Needs {
+			isUsed[n.Storage()] = true
+		}
+	}
+	for i, s := range c.Storages {
+		c.Storages[i].Available = s.Available || !isUsed[s.Name]
+	}
+}
+
 // setVMs adds or edits the VMs of some changes, which are given by VMID.
 func (c *configuration) setVMs(changes map[int]engine.Change) {
 	for i, guest := range c.Guests {
@@ -339,6 +353,9 @@ func (c *configuration) setVMs(changes map[int]engine.Change) {
 		}
 	}
 
+	if len(changes) > 0 {
+		c.activateUnusedStorages()
+	}
 	for vmid, change := range changes {
 		vm := change.Effect.Guest.To
 		c.Failover.Guests[vmid] = vm.Needs(change.Node)
