@@ -34,7 +34,7 @@ func (c pagedCluster) restartAtEachRead(t *testing.T, file string, run func(nth 
 }
 
 func TestARestartOfPmxcfsLosesNoSetting(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	c := newPagedCluster(t)
 	c.run(t, 0, "setup", "--secure")
 	c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {StorageNearFull: {threshold: 95}}\n")

@@ -49,7 +49,7 @@ func (c pagedCluster) expectGone(t *testing.T, paths ...string) {
 }
 
 func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
-	testkit.Slow(t)
+	testkit.ReleaseOnly(t)
 	c := newPagedCluster(t)
 
 	t.Run("a run for one node adds no pager that the others do not know", func(t *testing.T) {
