@@ -36,7 +36,7 @@ func (o *outageReader) readRunningTimes(p Period, id string, outages map[thing][
 	part, matcher := 24*time.Hour, `id!=""`
 	expected := slices.Collect(maps.Keys(outages)) // also if no listing has them
 	if id != allNodesAndGuests {
-		part, matcher = p.To.Sub(p.From), idMatcher(id)
+		part, matcher = 7*24*time.Hour, idMatcher(id) // for one series, a request costs more than the samples of a day
 		expected = nil
 		for _, s := range o.sight {
 			expected = append(expected, thing{s.label("cluster"), id})
@@ -147,7 +147,8 @@ func (o *outageReader) countRunning(things map[thing]time.Duration, from, to tim
 
 	counted := map[thing]time.Duration{}
 	for some := range slices.Chunk(slices.Compact(ids), guestsPerQuery) {
-		up := withQuorum(withAnyPrefix(metricname.PVEUp, oneOf("id", some...)))
+		// Most of these guests are off. The comparison drops their samples before the join, which halves the cost.
+		up := withQuorum(withAnyPrefix(metricname.PVEUp, oneOf("id", some...)) + " == 1")
 		found, err := o.vector(o.ctx, fmt.Sprintf("sum_over_time((max by (cluster, id) %s)[%s:%s])", up, seconds(to.Sub(from)), seconds(runningStep)), to)
 		if err != nil {
 			return nil, err
