@@ -33,6 +33,8 @@ type Past struct {
 	Outages []Outage      // of the last 90 days, oldest first
 	NoData  time.Duration // in those 90 days
 	Periods []Share       // the last 30 days, this month, and the month before
+
+	read *outageReader // its context has ended, so it can only give the marks
 }
 
 // A Share is the record of one guest or node in a period.
@@ -44,15 +46,36 @@ type Share struct {
 
 // Charts returns the charts of a subject, or ErrLoading after MaxWait. With another error, it can return some of them.
 func (r *Recent) Charts(ctx context.Context, s Subject, during Range) (Charts, error) {
+	// The page of a guest or node also shows its Past. The outages of that period are read only once.
+	usesPast := (s.isGuest() || s.isNode()) && during == Range{Length: pastPeriod}
+
 	keepFor := func(c Charts) time.Duration { return min(max(c.Step, 2*scrapeInterval), 5*time.Minute) }
-	return r.charts.get(ctx, fmt.Sprintf("%q", fmt.Sprint(s, during)), r.MaxWait, keepFor, func(ctx context.Context, now time.Time) (Charts, error) {
+	c, err := r.charts.get(ctx, fmt.Sprintf("%q", fmt.Sprint(s, during)), r.MaxWait, keepFor, func(ctx context.Context, now time.Time) (Charts, error) {
 		return withPrometheus(ctx, r, func(ctx context.Context, own prom.Client) (Charts, error) {
-			return r.readCharts(ctx, own, s, during.period(now))
+			c, err := readChartsWithTasks(ctx, own, s, during.period(now))
+			if err != nil || c.All == nil || usesPast {
+				return c, err
+			}
+			o, _, err := readOutagesOf(ctx, r.sources(ctx, own), c.Period, s.scope())
+			if err != nil {
+				return c, err
+			}
+			return c.withOutages(o, s), nil
 		})
 	})
+	if err != nil || c.All == nil || !usesPast {
+		return c, err
+	}
+
+	past, err := r.Past(ctx, s)
+	if err != nil {
+		return c, err
+	}
+	return c.withOutages(past.read, s), nil
 }
 
-func (r *Recent) readCharts(ctx context.Context, own prom.Client, s Subject, p Period) (Charts, error) {
+// readChartsWithTasks returns charts whose only marks are migrations and backups.
+func readChartsWithTasks(ctx context.Context, own prom.Client, s Subject, p Period) (Charts, error) {
 	api, err := own.Unlimited()
 	if err != nil {
 		return Charts{}, err
@@ -62,16 +85,14 @@ func (r *Recent) readCharts(ctx context.Context, own prom.Client, s Subject, p P
 		return c, err
 	}
 
-	tasks, err := reader.readTaskMarks(s)
-	if err != nil {
-		return c, err
-	}
-	o, _, err := readOutagesOf(ctx, r.sources(ctx, own), c.Period, s.scope())
-	if err != nil {
-		return c, err
-	}
-	c.Marks = slices.Concat(o.marks(s, c.Period), tasks)
-	return c, nil
+	c.Marks, err = reader.readTaskMarks(s)
+	return c, err
+}
+
+// withOutages adds the marks for outages and gaps. o can be older than the charts: the time since its read is no gap.
+func (c Charts) withOutages(o *outageReader, s Subject) Charts {
+	c.Marks = slices.Concat(o.marks(s, Period{From: c.From, To: earlier(c.To, o.to.Add(o.step))}), c.Marks)
+	return c
 }
 
 // Past returns the past of a guest or node, or ErrLoading after MaxWait.
@@ -90,6 +111,7 @@ func readPast(ctx context.Context, sources []Source, s Subject, now time.Time) (
 	if err != nil {
 		return Past{}, err
 	}
+	past.read = o
 	for key, outages := range o.outagesWithin(whole) {
 		if key.id == s.id() {
 			past.Outages = outages

@@ -148,6 +148,8 @@ func TestAPeakOfThreeMinutesIsInTheChartOf90Days(t *testing.T) {
 	s := Start(t, Shape{Program: Program(t), Nodes: 3, Guests: 10, Days: 90})
 	when := s.Peak.From.Format("Mon 2 Jan")
 	s.wantOnPage(t, "?guest=102&range=90d", "highest value of 6 hours", "CPU 98 % peak, "+when, `Network received sent 10\d\.\d MiB/s peak, `+when)
+	s.wantOnPage(t, "?guest=102&range=90d", "no data outage migration backup")
+	s.wantOnPage(t, "?node=pve3&range=90d", "no data outage migration")
 }
 
 func TestANewPrometheusSoonHasALine(t *testing.T) {
