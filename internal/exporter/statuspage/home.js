@@ -4,8 +4,8 @@
 
 const refreshEvery = 10000;
 const quickRefreshEvery = 3000; // while a migration runs, or the alerts or a card are loading
-const loadingRefreshEvery = 700; // at first, while the past is loading
-let quickTries = 10; // that are left of these
+const firstLoadingDelay = 700; // while the past is loading
+let loadingRefreshes = 0; // in a row
 const exporterPort = "9921";
 const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
@@ -292,9 +292,13 @@ function replaceVerdict(word) {
   document.title = answer.title.replace(/^.*?: /, word + ": ");
 }
 
+// refreshDelay grows while the past is loading. More guests make that take longer, and make each refresh dearer. With a fixed delay,
+// the cost would grow with their square.
 function refreshDelay() {
-  if (document.querySelector("#overview [data-loading]") && quickTries-- > 0) return loadingRefreshEvery;
-  return document.querySelector(".migration progress, .card.loading, [data-loading]") ? quickRefreshEvery : refreshEvery;
+  const usual = document.querySelector(".migration progress, .card.loading, header[data-loading]") ? quickRefreshEvery : refreshEvery;
+  if (document.querySelector("#overview [data-loading]")) return Math.min(firstLoadingDelay * 1.5 ** loadingRefreshes++, usual);
+  loadingRefreshes = 0;
+  return usual;
 }
 
 // refresh reads the page again and again, until the signal ends that. A response that arrives after the signal only replaces

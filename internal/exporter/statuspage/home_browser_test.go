@@ -93,6 +93,17 @@ func TestBrowserSearchesAndFilters(t *testing.T) {
 	b.expect(`[...document.querySelectorAll("#guests td:first-child a")].map(a => a.href)`, page.url+"/?guest=vm:103,https://pve1:8006/#v1:0:=qemu%2F103")
 }
 
+func TestBrowserAsksLessOftenWhileThePastIsLoading(t *testing.T) {
+	b := newBrowser(t)
+	b.open(servePage(t, sample{nodes: 3}.view(t, time.Now())).url, desk())
+	const delays = `(() => {
+		const charts = document.querySelector(".past-charts");
+		const delay = isLoading => (charts.toggleAttribute("data-loading", isLoading), Math.round(refreshDelay()));
+		return [...Array(8).fill(true), false, true, false].map(delay);
+	})()`
+	b.expect(delays, "700,1050,1575,2363,3544,5316,7973,10000,10000,700,10000")
+}
+
 func TestBrowserFoldsTheHistory(t *testing.T) {
 	b := newBrowser(t)
 	now := time.Now()

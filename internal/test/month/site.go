@@ -31,6 +31,8 @@ const (
 	nodeMemory     = 1024 * gib
 	guestMemory    = 2 * gib
 	fileSystemSize = 2000 * gib
+
+	waitLimit = 2 * time.Minute
 )
 
 // A Site is an exporter with a token, its Prometheus, and the cluster that it reads.
@@ -104,7 +106,7 @@ func (s *Site) must(errs ...error) {
 
 func (s *Site) eventually(check func() error) {
 	s.t.Helper()
-	testkit.Poll{Every: 500 * time.Millisecond, Limit: 2 * time.Minute}.Eventually(s.t, check)
+	testkit.Poll{Every: 500 * time.Millisecond, Limit: waitLimit}.Eventually(s.t, check)
 }
 
 func (s *Site) start(program string, args ...string) {
@@ -221,15 +223,25 @@ func (s *Site) awaitFirstScrape() present {
 	}
 }
 
-// Page returns the HTML of the page with a query, when nothing on it is loading any more.
+// Page returns the HTML of the page with a query, when nothing on it is loading any more. It asks again as often as the page's
+// script does, because each request adds to the cost of a page.
 func (s *Site) Page(query string) (page string) {
 	s.t.Helper()
-	s.eventually(func() (err error) {
+	var err error
+	var next time.Time
+	delay := 700 * time.Millisecond
+	testkit.Poll{Every: 50 * time.Millisecond, Limit: waitLimit}.Eventually(s.t, func() error {
+		if time.Now().Before(next) {
+			return err
+		}
 		page, err = s.get(query)
+		next = time.Now().Add(delay)
+		delay = min(delay*3/2, 10*time.Second)
+
 		_, body, _ := strings.Cut(page, "<body>")
 		body, _, _ = strings.Cut(body, "<script>")
 		if strings.Contains(body, "data-loading") || strings.Contains(body, "are loading.") {
-			return fmt.Errorf("the page %q is loading", query)
+			err = fmt.Errorf("the page %q is loading", query)
 		}
 		return err
 	})
