@@ -104,7 +104,8 @@ func (j judged) nodeLossPanel(node string) panel {
 	for _, result := range results {
 		list := plain(result)
 		list.Folded = &folded{ID: "loss-" + strconv.Itoa(len(p.Facts)), Lines: []string{strings.Join(guests[result], ", ")}, IsOpen: len(answer.Guests) <= maxAffectedNames}
-		p.add(plain(human.Count(len(guests[result]), "guest")), list)
+		n := len(guests[result])
+		p.add(plain(human.Plural(n, "", "Each of ")+human.Count(n, "guest")), list) // the result is in the singular
 	}
 	return p
 }

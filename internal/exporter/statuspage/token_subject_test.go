@@ -37,6 +37,12 @@ func TestEachGuestNodeStorageAndPoolHasAPage(t *testing.T) {
 	})
 }
 
+func TestThePageOfANodeCountsTheGuestsWithOneOutcome(t *testing.T) {
+	shape{nodes: 3, guests: 30}.play(t, func(s *site) {
+		wantParts(t, s.text("/?node=pve3"), "Each of 5 guests stays off: it is not under HA")
+	})
+}
+
 func TestThePageOfAGuestIsNotGreenInAnOutage(t *testing.T) {
 	shape{nodes: 3, guests: 6}.play(t, func(s *site) {
 		s.must(s.SetNodeDown(3, true))
