@@ -72,13 +72,20 @@ func (r reader) readGrowth(ctx context.Context, withStorages bool) (Latest, erro
 	l.PoolFull = forecasts(pools)
 	l.GrowingPools = map[string]float64{}
 	l.IsTrendOfWeeks = true
-	l.WithTrend = map[string]float64{}
-	for key, fills := range storages {
+	l.WithTrend = withTrend(storages)
+	l.PoolsWithTrend = withTrend(pools)
+	return l, nil
+}
+
+// withTrend returns 1 for each space that has enough data for a forecast.
+func withTrend(spaces map[string][]fill) map[string]float64 {
+	all := map[string]float64{}
+	for key, fills := range spaces {
 		if _, isKnown := dailyGrowth(fills, 1); isKnown {
-			l.WithTrend[key] = 1
+			all[key] = 1
 		}
 	}
-	return l, nil
+	return all
 }
 
 // forecasts returns the seconds until each space is full, if it grows.

@@ -34,9 +34,10 @@ type Latest struct {
 	WithTrend map[string]float64 // 1 if Prometheus has enough data of the storage to calculate Full
 
 	// By the name of a Ceph pool.
-	PoolUsed     map[string]float64 // used share of its space or quota
-	PoolFull     map[string]float64 // seconds until the pool is full
-	GrowingPools map[string]float64 // 1 if the alert CephPoolGrowth is pending or firing
+	PoolUsed       map[string]float64 // used share of its space or quota
+	PoolFull       map[string]float64 // seconds until the pool is full
+	PoolsWithTrend map[string]float64 // 1 if Prometheus has enough data of the pool to calculate PoolFull
+	GrowingPools   map[string]float64 // 1 if the alert CephPoolGrowth is pending or firing
 
 	// IsTrendOfWeeks is true if Full and PoolFull are not those of the full set, which reads only two days.
 	IsTrendOfWeeks bool
@@ -67,6 +68,7 @@ func (r reader) latest(ctx context.Context, clusterName string) (l Latest, faile
 		{&l.WithTrend, `group by (node, storage)`, `quorate:storage_used:ratio offset 1d and quorate:storage_used:ratio offset 2d`},
 		{&l.PoolUsed, `max by (pool)`, rulegen.PoolUsed},
 		{&l.PoolFull, `min by (pool)`, rulegen.PoolFullSeconds() + ` < 365 * 86400`},
+		{&l.PoolsWithTrend, `group by (pool)`, rulegen.PoolsWithTrend},
 		{&l.GrowingPools, `group by (pool)`, `ALERTS{alertname="CephPoolGrowth"}`},
 	} {
 		v, err := r.vector(ctx, one.aggregate+" ("+prom.OfCluster(one.expr, clusterName)+")", r.to)

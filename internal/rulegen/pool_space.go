@@ -14,6 +14,9 @@ const poolFree = "pool:ceph_pool_free_raw_bytes:min"
 // PoolUsed is a query for the share of its space or of its quota that each Ceph pool uses, whichever is higher.
 const PoolUsed = "(" + poolQuotaUsed + " > " + poolSpaceUsed + " or " + poolSpaceUsed + ")"
 
+// PoolsWithTrend is a query for the Ceph pools that have enough data for PoolFullSeconds.
+const PoolsWithTrend = poolFree + " offset 1d and " + poolFree + " offset 2d"
+
 // PoolFullSeconds returns a query for the time until each Ceph pool has used up its space or its quota. The
 // status page and the dashboards both use it. It is not recorded, because no alert reads it.
 func PoolFullSeconds() string {

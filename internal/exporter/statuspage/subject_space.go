@@ -50,7 +50,8 @@ func (j judged) poolView(name string) *subjectView {
 
 	s.addFigure("Used", column("Used"))
 	s.addFigure("Free", column("Free"))
-	s.addForecast(j, j.latest.PoolFull[name], len(j.latest.WithTrend) > 0)
+	_, hasTrend := j.latest.PoolsWithTrend[name]
+	s.addForecast(j, j.latest.PoolFull[name], hasTrend)
 	for _, title := range []string{"Quota", "Copies", "Placement groups"} {
 		s.addFigure(title, column(title))
 	}

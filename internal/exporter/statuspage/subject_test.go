@@ -28,3 +28,14 @@ func TestOneDayOfDataIsNotAMonthWithoutOutages(t *testing.T) {
 		}
 	}
 }
+
+func TestANewPoolHasNoTrendAlthoughOldStoragesHaveOne(t *testing.T) {
+	now := time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)
+	metrics, known := sample{nodes: 3, guests: 3}.full(now)
+	for want, pools := range map[string]map[string]float64{"unknown": {"old": 1}, "no forecast": {"rbd": 1}} {
+		known.latest.PoolsWithTrend = pools
+		if got := viewOf(told(t, metrics), now, known).judged.poolView("rbd").Figures[2].Text; got != want {
+			t.Errorf("with a trend of %v, the pool is full on %q, want %q", pools, got, want)
+		}
+	}
+}
