@@ -129,6 +129,7 @@ func (s *Site) start(program string, args ...string) {
 func (s *Site) startCluster() string {
 	const age = 2 * time.Hour // so that no node has just booted
 	options := pvesim.Options{Nodes: s.shape.Nodes, ClusterName: "lab", Start: time.Now().Add(-age), Watchdog: true}
+	options.Version = pvesim.V93 // on older ones, the exporter asks no guest agent
 	for range s.shape.Nodes {
 		options.Machines = append(options.Machines, pvesim.Machine{CPUs: 48, MemoryBytes: nodeMemory, OwnMemoryBytes: nodeMemory / 4})
 	}
@@ -139,9 +140,10 @@ func (s *Site) startCluster() string {
 
 	s.must(sim.SpreadCeph(2), sim.AddStorage(poolName, "rbd", poolSize, PoolUsed*poolSize), sim.AddStorage("backups", "nfs", poolSize, poolSize/4))
 	sim.FillCeph(PoolUsed)
-	sim.Advance(age - time.Minute)
+	const guestAge = 3 * time.Minute // the agent of a VM that has just started is not asked
+	sim.Advance(age - guestAge)
 	s.addGuests()
-	sim.Advance(time.Minute)
+	sim.Advance(guestAge)
 	sim.Start(s.t.Context())
 
 	sim.AddUser("monitor@pve", "")
