@@ -56,6 +56,13 @@ func TestBrowserLayout(t *testing.T) {
 	}
 }
 
+func TestBrowserHasTheMenuInOneRowInAnOutage(t *testing.T) {
+	b := newBrowser(t)
+	b.open(servePage(t, sample{nodes: 20, guests: 500, faults: true}.fullView(t, time.Now())).url, desk())
+	b.expect(texts("nav a:last-child"), "Availability")
+	b.expect(`new Set([...document.querySelectorAll("nav a")].map(a => a.offsetTop)).size`, "1")
+}
+
 // checkFirstScreen checks that the faults and the lost guests can be read without scrolling, and that the list of problems has them only once.
 func (b *browser) checkFirstScreen(name string, c sample) {
 	want := []string{"lab: healthy"}
