@@ -24,6 +24,9 @@ func (g *gate) judgeVM(c engine.Change, v *engine.Decision) error {
 			issue.Code = cluster.NotEnoughMemory
 		}
 		g.refuseStart(v, guest, issue)
+		if g.state.HA != nil && g.state.UnderHA(guest) {
+			v.Impacts = append(v.Impacts, impact(engine.NoFailover, guest, "gets no failover: %s", issue.Text))
+		}
 	}
 
 	for _, card := range vm.ChangedCards() {
