@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -116,6 +117,11 @@ func (r *restartRun) findingsOfPages(objects map[normal.Kind][]string) (all []cl
 		for _, g := range s.Guests {
 			add(normal.Guests, fmt.Sprint(g.VMID))
 		}
+		for _, inside := range s.Inside {
+			for _, fs := range inside.FileSystems {
+				add(normal.MountPoints, fs.MountPoint)
+			}
+		}
 		for _, v := range s.Storages {
 			add(normal.Storages, v.Name)
 		}
@@ -189,7 +195,8 @@ func fileForOthers(alerts []string) string {
 	for _, alert := range alerts {
 		var lists []string
 		for _, kind := range normal.KindsOf(alert) {
-			lists = append(lists, string(kind)+": [4711]")
+			other := map[normal.Kind]string{normal.MountPoints: "/4711"}[kind]
+			lists = append(lists, string(kind)+": ["+cmp.Or(other, "4711")+"]")
 		}
 		file += "  " + alert + ": {except: {" + strings.Join(lists, ", ") + "}}\n"
 	}
@@ -213,7 +220,6 @@ func withoutAnswer() map[string]answers {
 	return map[string]answers{
 		// The page of a node has these only as alerts of its pager.
 		"BackupFailed":             {page: true},
-		"CephNodeCutOff":           {page: true},
 		"TemperatureCritical":      {page: true},
 		"HAMigrationFailed":        {page: true},
 		"MigrationNotConverging":   {page: true},
@@ -235,6 +241,8 @@ func differentAnswers() map[string]answers {
 		"NodeClusterServiceDown, except nodes": {page: true},
 		"NodeClusterServiceDown, off":          {page: true},
 		// The line of the page is that of GuestStorageLost, which this file does not excuse.
+		"CephNodeCutOff, except nodes":        {page: true},
+		"CephNodeCutOff, off":                 {page: true},
 		"StorageUnavailable, except storages": {page: true},
 	}
 }

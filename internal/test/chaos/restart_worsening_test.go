@@ -61,7 +61,11 @@ func worseningNodeCases() []shapeCase {
 		restartCaseNamed("a node loses power, and a failover fails", "NodeDown", "HAFailoverFailed").
 			leadsTo("another one dies", (*restartRun).loseLastNode, "ClusterQuorumLost"),
 		restartCaseNamed("two nodes lose power").leadsTo("the last one", func(r *restartRun) { r.cutPower(r.nodes[0], never) }, "ClusterUnreachable"),
-		restartCaseNamed("a node is reset").leadsTo("it dies", (*restartRun).loseFaultyNode, "NodeDown"),
+		restartCase{
+			name: "a node is reset, and is back within the wait of NodeDown", alerts: []string{unexpectedBoot},
+			before: func(r *restartRun) { r.shape.bootTime = 20 * time.Second },
+			begin:  func(r *restartRun) { r.cutPower(r.faultyNode(), tick) },
+		}.leadsTo("it dies", (*restartRun).loseFaultyNode, "NodeDown"),
 		restartCase{
 			name: "a link is down", onlyPackage: []string{"CorosyncLinkDown"},
 			before: func(r *restartRun) { r.shape.links = 2 },
