@@ -60,7 +60,7 @@ func parseWait(t *testing.T, text string) time.Duration {
 func coreWait(t *testing.T, r alerts.Rule) time.Duration {
 	t.Helper()
 	wait := parseWait(t, r.For)
-	lasting, _, _ := strings.Cut(r.Expr, "\nor ") // a count after that is for a fault that comes and goes
+	lasting := regexp.MustCompile(`\n *or `).Split(r.Expr, 2)[0] // a count after that is for a fault or for scrapes that come and go
 	if m := regexp.MustCompile(`(?s)count_over_time.*:15s\]\) > (\d+)`).FindStringSubmatch(lasting); m != nil {
 		steps, err := strconv.Atoi(m[1])
 		if err != nil {
