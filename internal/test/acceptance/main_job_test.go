@@ -15,7 +15,7 @@ import (
 const mainJobGuests = `
   guests:
     - {vmid: 103, name: db1, node: pve3, memory: 1024, disks: [{bus: scsi0, storage: vm-pool, size: 1G}], ha: {state: started}}
-    - {vmid: 200, name: web, node: pve1, memory: 64, disks: [{bus: scsi0, storage: vm-pool, size: 1G}]}
+    - {vmid: 200, name: web, node: pve1, memory: 128, disks: [{bus: scsi0, storage: vm-pool, size: 1G}]}
 `
 
 // TestLabTheMainJob follows the manual from empty machines to the messages about the three main incidents. The commands, the
