@@ -293,7 +293,7 @@ func TestPanelsHaveDataWithOneExporter(t *testing.T) {
 	for _, s := range w.states {
 		eachQuery(func(expr string, shows When) {
 			answered := exprTest{Expr: "count(" + of(expr, alone) + ") * 0 or vector(0)", At: at(s.step), Samples: []sample{{"{}", 0}}}
-			if s.name == unchanged && (shows == Always || shows == WithQDevice || shows == WithReplication || shows == WithBackupServer) {
+			if s.name == unchanged && (shows == Always || shows == WithQDevice || shows == WithReplication) {
 				answered = exprTest{Expr: "count(" + of(expr, alone) + ") > bool 0", At: at(s.step), Samples: []sample{{"{}", 1}}}
 			}
 			tests = append(tests, answered)

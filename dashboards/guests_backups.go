@@ -36,5 +36,5 @@ or 5 * group by (cluster, id, storage) (quorate_guest_backup_storage_timestamp_s
 		Column{Title: "Oldest", Expr: age("quorate_guest_backup_oldest_timestamp_seconds"), Unit: "s", whole: true},
 		Column{Title: "Number", Expr: byStorage + `(quorate_guest_backups_stored{CLUSTER}` + ofChosen + `)`, whole: true},
 		Column{Expr: `group by (cluster, id, storage) (` + states + `)` + named},
-	).none("no backup is known").ascending("Backup").runbooks("GuestBackupMissing", "GuestBackupCorrupt").shows(WithBackupServer)
+	).none("no backup is known").ascending("Backup").runbooks("GuestBackupMissing", "GuestBackupCorrupt")
 }

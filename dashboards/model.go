@@ -157,7 +157,6 @@ const (
 	AfterStarvation  When = "after corosync did not get the CPU in time"
 	WithReplication  When = "with storage replication"
 	WithBackup       When = "once the configuration was backed up"
-	WithBackupServer When = "with a token of Proxmox Backup Server"
 	WithQDevice      When = "with a quorum device"
 	AfterTaskFailure When = "after a task of Proxmox VE failed"
 	AfterErrors      When = "after a request of the exporter failed"

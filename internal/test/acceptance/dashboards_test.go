@@ -234,11 +234,8 @@ func (b *boards) judge(t *testing.T) {
 		t.Errorf("%s: %s", state, what)
 	}
 	for _, s := range b.queries {
-		notInLab := []dashboards.When{
-			dashboards.WithQDevice, dashboards.WithReplication, dashboards.WithBackup, dashboards.WithBackupServer, dashboards.WithHardware,
-		}
-		if slices.Contains(notInLab, s.shows) {
-			continue
+		if slices.Contains([]dashboards.When{dashboards.WithQDevice, dashboards.WithReplication, dashboards.WithBackup, dashboards.WithHardware}, s.shows) {
+			continue // not in this lab
 		}
 		if len(b.got[s.key()]) > 0 && slices.Max(b.got[s.key()]) == 0 {
 			t.Errorf("%s is empty in all states: %s", s, s.expr)
