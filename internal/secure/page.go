@@ -1,8 +1,11 @@
 package secure
 
-import "time"
+import (
+	"path"
+	"time"
+)
 
-// The files with which `quorate connect` gives an exporter with only a token TLS and a login. They are in the directory of its instance.
+// The files that give an exporter with only a token TLS and a login. They are in one directory.
 const (
 	PagePassword  = "password" // of User; people may change it
 	PageWebConfig = "web.yml"
@@ -17,6 +20,22 @@ const (
 type Page struct {
 	Password                        string
 	WebConfig, KeyPair, CA, Secrets []byte
+}
+
+// ReadPage returns the page as a directory has it. read returns nil for a file that does not exist.
+func ReadPage(dir string, read func(path string) ([]byte, error)) (p Page, err error) {
+	have := map[string][]byte{}
+	for _, name := range []string{PagePassword, PageSecrets, PageKeyPair, PageWebConfig} {
+		if have[name], err = read(path.Join(dir, name)); err != nil {
+			return p, err
+		}
+	}
+
+	p = Page{WebConfig: have[PageWebConfig], KeyPair: have[PageKeyPair], Secrets: have[PageSecrets]}
+	if have[PagePassword] != nil {
+		p.Password, err = ParsePagePassword(path.Join(dir, PagePassword), have[PagePassword])
+	}
+	return p, err
 }
 
 // ParsePagePassword reads the content of PagePassword, which is at path.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/secure"
 )
 
 // A clusterInfo is what one node reports about its cluster.
@@ -99,7 +100,7 @@ func hasSameName(a, b *x509.Certificate) bool { return a.Subject.String() == b.S
 func (r *Run) hostName() string {
 	text, _ := r.Machine.Read("/proc/sys/kernel/hostname") // without it, the default applies
 	name, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(string(text))), ".")
-	if !validHost.MatchString(name) {
+	if !secure.IsHostName(name) {
 		return "monitor"
 	}
 	return name

@@ -3,12 +3,8 @@ package connect
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net"
-	"net/netip"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/connect/machine"
@@ -22,8 +18,8 @@ type page struct {
 }
 
 func checkPageAddress(host string) error {
-	if _, err := netip.ParseAddr(host); host != "" && err != nil && !validHost.MatchString(host) {
-		return usage("--page-address: write only a host name or an IP address of this machine, without https:// and without a port")
+	if err := secure.CheckPageHost(host); err != nil {
+		return usage("--page-address: " + err.Error())
 	}
 	return nil
 }
@@ -32,43 +28,22 @@ func checkPageAddress(host string) error {
 // name of this machine.
 func (r *Run) newPage(ctx context.Context, t *target) (p page, err error) {
 	host := t.wantRecord.PageAddress
-	this := secure.Node{Name: r.hostName()}
-	if this.Addr, err = netip.ParseAddr(host); err != nil && host != "" {
-		this.Name = strings.ToLower(host)
-	} else if host == "" {
-		if this.Addr, err = localAddress(ctx, t.api.working); err != nil {
-			return p, fmt.Errorf("find the address of this machine: %w", err)
+	this := secure.PageNode(r.hostName(), host)
+	if host == "" {
+		if this.Addr, err = secure.LocalAddress(ctx, net.JoinHostPort(endpointOf(t.api.working))); err != nil {
+			return p, err
 		}
 	}
 	p.url = "https://" + net.JoinHostPort(cmp.Or(host, this.Addr.String()), strconv.Itoa(t.wantRecord.Port)) + "/"
 
-	have := map[string][]byte{}
-	for _, name := range pageFiles() {
-		if have[name], err = r.Machine.Read(t.file(name)); err != nil {
-			return p, err
-		}
+	if p.Page, err = secure.ReadPage(t.dir(), r.Machine.Read); err != nil {
+		return p, err
 	}
-	p.Page = secure.Page{WebConfig: have[secure.PageWebConfig], KeyPair: have[secure.PageKeyPair], Secrets: have[secure.PageSecrets]}
-	if p.hasPassword = have[secure.PagePassword] != nil; p.hasPassword {
-		if p.Password, err = secure.ParsePagePassword(t.file(secure.PagePassword), have[secure.PagePassword]); err != nil {
-			return p, err
-		}
-	}
+	p.hasPassword = p.Password != ""
 
 	p.Page, err = p.Completed(t.wantRecord.Cluster, this, r.Machine.Clock.Now())
 	r.Redact.Add(p.Password)
 	return p, err
-}
-
-// localAddress returns the address from which this machine reaches a URL. It sends no packet.
-func localAddress(ctx context.Context, url string) (netip.Addr, error) {
-	dialer := net.Dialer{Timeout: 5 * time.Second}
-	conn, err := dialer.DialContext(ctx, "udp", net.JoinHostPort(endpointOf(url)))
-	if err != nil {
-		return netip.Addr{}, err
-	}
-	defer conn.Close()
-	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap().WithZone(""), nil
 }
 
 func pageFiles() []string {

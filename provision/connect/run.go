@@ -94,11 +94,8 @@ func (r *Run) exclusively(ctx context.Context, do func(context.Context) error) (
 	return r.fail(err)
 }
 
-var (
-	// validName is short enough for the user quorate-NAME of the unit.
-	validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,22}$`)
-	validHost = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
-)
+// validName is short enough for the user quorate-NAME of the unit.
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,22}$`)
 
 // usage returns the error for arguments that are wrong, or do not suffice.
 func usage(text string) error { return &operation.UsageError{Text: text} }

@@ -7,8 +7,6 @@ import (
 	"path"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
@@ -166,15 +164,8 @@ func (s *Stack) prometheusInput(file string, text []byte) machine.File {
 
 const heartbeatFile = "quorate-heartbeat.yaml"
 
-// heartbeatRule returns an alert that always fires, with the label by which our route knows it.
 func heartbeatRule() ([]byte, error) {
-	rule := alerts.Rule{
-		Alert:       pager.HeartbeatAlert,
-		Expr:        "vector(1)",
-		Labels:      map[string]string{ammerge.HeartbeatLabel: ammerge.HeartbeatSender, "severity": "none"},
-		Annotations: map[string]string{"summary": "Prometheus and Alertmanager work"},
-	}
-	groups, err := yaml.Marshal(map[string][]alerts.Group{"groups": {{Name: "heartbeat", Interval: "15s", Rules: []alerts.Rule{rule}}}})
+	groups, err := ammerge.HeartbeatRule()
 	return append([]byte("# Written by `quorate connect --heartbeat URL`. `--heartbeat none` removes it.\n"), groups...), err
 }
 

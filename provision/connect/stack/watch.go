@@ -1,16 +1,11 @@
 package stack
 
 import (
-	"cmp"
 	"path"
-	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/bundle/ammerge"
-	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/notify"
-	"github.com/quorate/quorate/internal/pager"
 )
 
 // debianDataDir is where Debian's Prometheus stores its data without a flag.
@@ -36,23 +31,15 @@ func (s *Stack) ForWatch() (w alertpath.Stack, err error) {
 		}
 	}
 
-	critical := slices.DeleteFunc(s.addresses(), func(a notify.Address) bool { return !slices.Contains(a.Receivers(), pager.PageReceiver) })
-	usesOtherMailServer := true
+	var config []byte
 	if svc := s.alertmanager; svc.owner != elsewhere {
 		w.AlertmanagerUnit = svc.unit
 		w.AlertmanagerURL = svc.url
-		if len(critical) > 0 {
-			w.Receiver = ammerge.CriticalReceiver
-		}
-
-		text, err := s.m.Read(svc.config)
-		if err != nil {
+		if config, err = s.m.Read(svc.config); err != nil {
 			return w, err
 		}
-		config, _ := yamledit.Parse(text) // the step for Alertmanager reports the error
-		w.Proxy = yamledit.Text(config, "global", "http_config", "proxy_url")
-		usesOtherMailServer = cmp.Or(yamledit.Text(config, "global", "smtp_smarthost"), "localhost:25") != "localhost:25"
 	}
+	w.UseAddresses(s.addresses(), config, s.m.Log)
 
 	if s.alertmanager.hasOurLogin() {
 		login, err := s.readLogin()
@@ -62,14 +49,6 @@ func (s *Stack) ForWatch() (w alertpath.Stack, err error) {
 		w.Password = login.Password
 		// Another user could listen on the same port of ::1, and would get the password.
 		w.AlertmanagerURL = strings.Replace(w.AlertmanagerURL, "//localhost:", "//127.0.0.1:", 1)
-	}
-
-	for _, a := range critical {
-		if !a.HasSecret() && usesOtherMailServer { // a plain e-mail address
-			s.m.Log.Debug("the exporter does not send to a mailbox, because only Alertmanager has the login of its mail server")
-			continue
-		}
-		w.Addresses = append(w.Addresses, a.URL)
 	}
 	return w, nil
 }

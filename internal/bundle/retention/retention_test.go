@@ -1,4 +1,4 @@
-package stack
+package retention
 
 import "testing"
 
@@ -11,7 +11,7 @@ func TestTheHistoryGetsHalfOfTheFreeSpaceAndLosesNothing(t *testing.T) {
 		{3*gib + mib, 0, 3*gib + 128*mib},
 		{0, 0, 128 * mib},
 	} {
-		if got := retentionSize(c.used, c.free); got != c.want {
+		if got := limit(c.used, c.free); got != c.want {
 			t.Errorf("with %d MiB of data and %d MiB free, the limit is %d MiB, want %d", c.used/mib, c.free/mib, got/mib, c.want/mib)
 		}
 	}
