@@ -24,7 +24,7 @@ The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. E
 
 If the exporter cannot read a value, the series is absent. Some values are read less often, and [can be old](exporter.md#values-that-can-be-old).
 
-In your own Prometheus, a metric [gets a prefix](../guides/use-bundle.md#prometheus) if another exporter there has the same name.
+In your own Prometheus, a metric [gets a prefix](bundle.md#prometheus) if another exporter there has the same name.
 
 The exporter also has `+"`quorate_build_info`, `quorate_exporter_id`"+` and the usual `+"`go_*` and `process_*`"+` metrics.
 

@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
@@ -53,13 +52,8 @@ func TestAllDocumentsHaveTheSameJobs(t *testing.T) {
 	// If the label vanished in the change from a token to the package, ClusterUnreachable would fire for a day.
 	forNodes.Jobs[0].Static[0].Labels = first.Labels
 
-	forTwoTokens := prometheusConfig{Jobs: slices.Clone(forToken.Jobs)}
-	forTwoTokens.Jobs[0].Static = []targetGroup{
-		first,
-		{Targets: []string{"localhost:9931"}, Labels: map[string]string{"cluster": "lab"}},
-	}
 	want := map[string][]prometheusConfig{
-		guideByHand:             {forToken, forTwoTokens},
+		guideByHand:             {forToken},
 		"docs/04-prometheus.md": {forNodes},
 		"Compose":               {forToken},
 	}
@@ -114,7 +108,7 @@ func recipeCommands(t *testing.T, page, heading string) (all []string) {
 	return all
 }
 
-const guideByHand = "docs/guides/token-by-hand.md"
+const guideByHand = "docs/reference/token-service.md"
 
 // The headings of the steps for a token.
 const (
@@ -127,17 +121,6 @@ func TestTheREADMEHasTheCommandsOfChapter1(t *testing.T) {
 	pages := manualPages(t)
 	want := recipeCommands(t, pages["docs/01-token.md"], stepsOfChapter1)
 	if diff := cmp.Diff(want, recipeCommands(t, pages["README.md"], stepsOfREADME)); diff != "" {
-		t.Error(diff)
-	}
-}
-
-func TestTheBundleBesideAnotherExporterHasTheCommandsOfChapter4(t *testing.T) {
-	pages := manualPages(t)
-	guide := pages["docs/guides/other-exporters.md"]
-
-	want := recipeCommands(t, pages["docs/04-prometheus.md"], "Install the full set of rules")
-	want[0] = "quorate bundle write /etc/prometheus/quorate --rules core --cluster pve --nodes localhost"
-	if diff := cmp.Diff(want, recipeCommands(t, guide, "Run Quorate beside another exporter")); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -96,7 +96,7 @@ func explain(ctx context.Context, client *pve.Client, err error) *Failure {
 	case request.Kind == pve.Unauthorized:
 		f.Cause = fmt.Sprintf("the token %s is rejected: its ID or secret is wrong, it has expired, or pve-cluster does not run there", token)
 		f.advice = toDo(fmt.Sprintf("correct the token of the exporter; on a node, check `pveum user token list %s`, "+
-			"or create a token: `pveum user token add %[1]s NAME --privsep 0` (under a token policy, see docs/guides/token-service.md)", shellquote.Word(user)))
+			"or create a token: `pveum user token add %[1]s NAME --privsep 0` (under a token policy, see docs/reference/token-service.md)", shellquote.Word(user)))
 	case request.Kind == pve.Forbidden:
 		f.Cause = lacksRights("Sys.Audit on /")
 		f.advice = toDo(fmt.Sprintf("on a node, run `pveum acl modify / --roles PVEAuditor --users %s --tokens %s`",

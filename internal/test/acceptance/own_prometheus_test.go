@@ -116,7 +116,7 @@ func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
 
 // manualCommands returns the first block of the page. The test edits no file, so these are all that a user has to do.
 func manualCommands(t *testing.T) []string {
-	block := manualBlock(t, "04-prometheus.md", "Install the full set of rules")
+	block := manualBlock(t, "reference/bundle.md", "Install the full set of rules")
 	commands := strings.Split(block, "\n")
 	if len(commands) > 5 || strings.ContainsAny(block, ";&|") {
 		t.Fatalf("the manual needs more than five commands:\n%s", block)

@@ -104,7 +104,7 @@ func watchWithAToken(t *testing.T, l *lab.Lab, alertmanager string) *tokenSite {
 	config := strings.NewReplacer(
 		"[core.yaml]", fmt.Sprintf("[%q]", write(t, "core.yaml", core)),
 		"localhost:9921", strings.TrimPrefix(site.exporter.url, "http://"),
-	).Replace(testkit.CoreConfig(t, "../../../docs/guides/token-by-hand.md"))
+	).Replace(testkit.CoreConfig(t, "../../../docs/reference/token-service.md"))
 	config += fmt.Sprintf("\nalerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}\n", alertmanager)
 
 	address := testkit.Address(t)

@@ -36,7 +36,7 @@ func startChatAlertmanager(t *testing.T) (address string, chats []*chat) {
 	ntfy := startChat(t, "ntfy", `{"id": "a"}`, showInNtfy)
 
 	config := withChats(t, readExample(t, "alertmanager.yml"))
-	config = strings.Replace(config, "    discord_configs:", manualBlock(t, "guides/notifications.md", "ntfy"), 1)
+	config = strings.Replace(config, "    discord_configs:", manualBlock(t, "guides/addresses.md", "A receiver for ntfy"), 1)
 	config = strings.NewReplacer(
 		"/usr/local/share/quorate/quorate.tmpl", write(t, "quorate.tmpl", readExample(t, "quorate.tmpl")),
 		"https://hooks.slack.com", slack.url,
@@ -140,7 +140,7 @@ func TestEachChatShowsANameAsTextAndLinksToItsCluster(t *testing.T) {
 			cluster, annotations)
 	}
 	config := fmt.Sprintf("%s\n  alertmanagers: [{static_configs: [{targets: [%q]}]}]\nrule_files: [%q]\n",
-		manualBlock(t, "guides/notifications.md", "Link to another status page"), alertmanager, writePaced(t, "rules.yaml", rules))
+		manualBlock(t, "guides/addresses.md", "Link to another status page"), alertmanager, writePaced(t, "rules.yaml", rules))
 	startDaemon(t, "prometheus", "--config.file="+writePaced(t, "prometheus.yml", config), "--storage.tsdb.path="+t.TempDir(),
 		"--web.listen-address="+testkit.Address(t), "--rules.alert.resend-delay=1s")
 

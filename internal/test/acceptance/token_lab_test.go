@@ -24,7 +24,7 @@ func TestLabTheCoreWithAToken(t *testing.T) {
 
 	startExporterWithAToken(t, w)
 	both := []*workstation{
-		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "docs/guides/token-by-hand.md"),
+		startCorePrometheus(t, w, "token", "localhost:9091", "../../..", "docs/reference/token-service.md"),
 		startCorePrometheus(t, w, "released", "localhost:9092", checkOut(t, lastCommit), "docs/guides/token-by-hand.md"),
 	}
 	for _, p := range both {

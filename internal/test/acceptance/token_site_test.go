@@ -48,8 +48,8 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	c, _ := simulateProxmox(t, o, guests, underHA)
 	c.Advance(past)
 
-	s := &tokenSite{Cluster: c, job: testkit.CoreConfig(t, "../../../docs/guides/token-by-hand.md")}
-	s.token = s.pveum(t, manualBlock(t, "guides/token-by-hand.md", "Set up the exporter and its alerts"))
+	s := &tokenSite{Cluster: c, job: testkit.CoreConfig(t, "../../../docs/reference/token-service.md")}
+	s.token = s.pveum(t, manualBlock(t, "reference/token-service.md", "Create a token"))
 
 	places := map[string]string{
 		"token":           write(t, "token", s.token),
@@ -58,7 +58,7 @@ func newTokenSiteWithHA(t *testing.T, o pvesim.Options, guests int, underHA func
 	for i := range 3 {
 		places[fmt.Sprintf("https://pve%d:8006", i+1)] = "https://" + c.Node(1+i%o.Nodes).Addr()
 	}
-	for word := range strings.FieldsSeq(strings.TrimPrefix(manualBlock(t, "guides/token-service.md", "Without systemd"), "quorate serve")) {
+	for word := range strings.FieldsSeq(strings.TrimPrefix(manualBlock(t, "reference/token-service.md", "Without systemd"), "quorate serve")) {
 		if !strings.HasPrefix(word, "--") && places[word] == "" {
 			t.Fatalf("the manual has the unknown argument %q", word)
 		}
