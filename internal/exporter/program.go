@@ -223,6 +223,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		pagerPrometheus = p.Prometheus
 	}
 
+	others, sharedLogin := p.openSites(log)
 	id := rand.Uint32N(math.MaxUint32) + 1
 	srv, err := server.New(server.Config{
 		Prometheus:     pagerPrometheus,
@@ -234,6 +235,8 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		Alerts:         p.alertFinder(root),
 		AlertPath:      p.watchAlertPath(src, settings, id, log.With("component", "watch")),
 		API:            api,
+		Sites:          others,
+		SharedLogin:    sharedLogin,
 		Operations:     operationsFrom(root),
 		DefaultTimeout: p.DefaultTimeout,
 		Offset:         p.Offset,

@@ -117,6 +117,6 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})
+	text := certificatesText(append([][]byte{cert}, stored.Certificate[1:]...)...)
 	return append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...), nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/exporter/statuspage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/history"
@@ -40,6 +41,9 @@ type Config struct {
 	AlertPath *alertpath.Watch // nil if the exporter does not watch Prometheus
 
 	Operations func(context.Context) ([]progress.Record, error) // running operations for the status page; may be nil
+
+	Sites       *sites.Reader // the other clusters of this machine; may be nil
+	SharedLogin sites.SharedLogin
 
 	Prometheus string      // URL of the pager's Prometheus, served at PrometheusPath; "" disables that path
 	HasLogin   func() bool // reports whether requests need a login now; required if Prometheus is set
@@ -114,6 +118,7 @@ func New(cfg Config) (*Server, error) {
 		API:           cfg.API,
 		AlertPath:     cfg.AlertPath,
 		Operations:    cfg.Operations,
+		Sites:         cfg.Sites,
 		HasLocalPager: cfg.Prometheus != "",
 		Started:       cfg.Started,
 		Version:       cfg.Version,
@@ -124,6 +129,7 @@ func New(cfg Config) (*Server, error) {
 	mux.Handle("GET /{$}", s.share(pages.Home))
 	mux.Handle("GET "+prom.StoryPath, s.share(pages.Story))
 	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(pages.Status)))
+	mux.Handle("GET "+sites.Path, s.share(pages.Summary))
 	site.Register(mux)
 
 	all := http.NewServeMux()
@@ -231,7 +237,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 	// serves as a hook: net/http calls it after the check is installed, and before the first request.
 	s.http.BaseContext = func(net.Listener) context.Context {
 		if *flags.WebConfigFile != "" {
-			s.http.Handler = s.logins.limitChecks(s.http.Handler)
+			s.http.Handler = s.logins.limitChecks(s.cfg.SharedLogin.Wrap(s.http.Handler))
 		}
 		if s.cfg.Listening != nil {
 			s.cfg.Listening()

@@ -84,6 +84,7 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
 		wg.Go(func() { running = h.readOperations(ctx) })
 		compareRules := h.readRuleKeys(ctx)
+		awaitSites := h.cfg.Sites.Read(ctx)
 
 		// A page that refreshes itself scrapes only if the last scrape is not recent.
 		awaitPager := h.pager.Refresh(ctx, 0, h.cfg.History.MaxWait, h.readPager)
@@ -96,6 +97,7 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 		migrations := h.readMigrations(ctx, state, facts)
 		state.Migrations = migrations.progress()
 		name := h.clusterName(ctx, state)
+		others := awaitSites()
 		wg.Wait()
 
 		return webpage.Compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -106,6 +108,7 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 			v.show(a, past)
 			v.Monitoring = h.cfg.AlertPath.Answer().Fault
 			v.Cluster = name
+			v.Sites = others
 			v.Version = h.cfg.Version
 			v.Operations = running
 			v.Normal.RuleKeys = ruleKeys

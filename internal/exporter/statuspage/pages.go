@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
+	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/prom"
@@ -26,16 +27,20 @@ type Config struct {
 
 	Operations func(context.Context) ([]progress.Record, error) // reads the running operations; may be nil
 
+	Sites *sites.Reader // the other clusters of this machine; may be nil
+
 	HasLocalPager bool      // whether the exporter is set up for a pager on its own node
 	Started       time.Time // start time of the exporter
 	Version       string
 }
 
-// Pages are the three forms in which an exporter serves its verdict.
+// Pages are the forms in which an exporter serves its verdict.
 type Pages struct {
 	Home   webpage.Page // HTML for a browser
 	Status webpage.Page // JSON for `quorate status`; it has user names and error texts, so serve it only to this machine
 	Story  webpage.Page // JSON for the relay
+
+	Summary webpage.Page // JSON for the other exporters of this machine
 }
 
 // New returns the pages. They read nothing before the first request.
@@ -44,7 +49,7 @@ func New(cfg Config) (Pages, error) {
 	if err != nil {
 		return Pages{}, err
 	}
-	return Pages{Home: h, Status: &statusPage{home: h}, Story: &storyPage{cfg: cfg}}, nil
+	return Pages{Home: h, Status: &statusPage{home: h}, Story: &storyPage{cfg: cfg}, Summary: summaryPage{h}}, nil
 }
 
 // readState scrapes all collectors, and adds what the pager reports.

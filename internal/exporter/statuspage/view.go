@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
+	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -40,6 +41,7 @@ type view struct {
 	// InterfaceAddress is HOST:PORT of that interface for an exporter that is not on a node.
 	InterfaceAddress string
 
+	Sites   []sites.Line
 	Busiest *card
 	Diagram diagram
 	Lists   []table
