@@ -30,17 +30,19 @@ type Terminal struct {
 	interrupted bool // Stop has ended a Prompt
 }
 
-// Confirm asks a question. Only "yes" counts as yes.
+// Confirm asks a question. Only "yes" counts as yes. After a short form such as "y", it asks again.
 func (t *Terminal) Confirm(question string) (bool, error) {
 	if !ui.IsTerminal(t.In) {
 		return false, errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s Type yes to continue: ", question)
-	line, err := t.readLine()
-	if notice, ok := t.Out.(*ui.WaitNotice); ok {
-		notice.Answered()
+	for {
+		answer, err := t.readAnswer()
+		if answer == "yes" || !strings.HasPrefix(strings.ToLower(answer), "y") || err != nil {
+			return answer == "yes", err
+		}
+		fmt.Fprint(t.Out, "Write the whole word in lower case, or no. Type yes to continue: ")
 	}
-	return strings.TrimSpace(line) == "yes", err
 }
 
 // Ask asks a question, and returns the line that the user types.
@@ -49,7 +51,14 @@ func (t *Terminal) Ask(question string) (string, error) {
 		return "", errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s: ", question)
+	return t.readAnswer()
+}
+
+func (t *Terminal) readAnswer() (string, error) {
 	line, err := t.readLine()
+	if notice, ok := t.Out.(*ui.WaitNotice); ok {
+		notice.Answered()
+	}
 	return strings.TrimSpace(line), err
 }
 

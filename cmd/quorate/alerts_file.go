@@ -4,11 +4,8 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"log/slog"
 
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/provision/connect"
-	"github.com/quorate/quorate/provision/connect/machine"
 )
 
 // localAlertsFile returns the alerts file of the exporter that monitors the cluster from this machine, or nil.
@@ -21,12 +18,7 @@ func localAlertsFile(f *connectionFlags, conn connection, stderr io.Writer) *ope
 		hosts = append(hosts, n.Management.String())
 	}
 
-	r := connect.Run{
-		Machine:  &machine.Machine{Log: slog.New(slog.DiscardHandler)},
-		Commands: describeCopy(),
-		Redact:   conn.redact,
-	}
-	file, err := r.AlertsFile(hosts)
+	file, err := connectRecords(conn.redact).AlertsFile(hosts)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		printText(stderr, "note: if this machine has an alerts file for the cluster, run the command as root to follow it\n")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/connect"
 )
 
 func newCheckCommand(app *kingpin.Application) subcommand {
@@ -27,11 +29,12 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		"Without flags, it checks the service of this machine: quorate@NAME with a token, or quorate on a node. Changes nothing.")
 	var api exporter.PVEConfig
 	addAPIFlags(c, &api)
-	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newMonitoredFlags(c, provision.FormatText, provision.FormatJSON)
 	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too. A node without a fault gets one line; --verbose shows each check.").Bool()
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
-	testAlert := c.Flag("test-alert", "With --prometheus: send a critical test alert for each cluster through your routes, and wait until Alertmanager has sent it.").Bool()
+	testAlert := c.Flag("test-alert", "Check Prometheus, send a critical test alert for each cluster through your routes, and wait until Alertmanager has sent it. "+
+		"It needs --prometheus, except after `quorate connect`.").Bool()
 	flags := c.Arg("serve-flags", "Check with these flags of `quorate serve` (default: the flags of the service). Write them after --.").Strings()
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -39,15 +42,32 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		*flags = append(apiFlags, *flags...)
 		overSSH := *all || *f.host != "" || *f.file != defaultFile
 		hasExporterFlags := overSSH || len(*flags) > 0
+
+		var monitored []connect.Monitored
+		var err error
+		if hasOwnTarget := hasExporterFlags || *prometheus != ""; hasOwnTarget && *f.name != "" {
+			return exitSyntax, errors.New("--name selects what to check: leave out --prometheus, --all, --host, --file and the flags of quorate serve")
+		} else if !hasOwnTarget {
+			if monitored, err = f.monitored(); err != nil {
+				return lookupFailure(err)
+			}
+		}
+
 		switch {
 		case *prometheus != "" && hasExporterFlags:
 			return exitSyntax, errors.New("--prometheus checks no exporter: leave out --all, --host, --file and the flags of quorate serve")
 		case *prometheus != "":
 			return f.checkPrometheus(stdout, stderr, prom.Proxied(*prometheus, *alertmanager).WithLocalLogins(), *testAlert)
+		case *testAlert && *f.name != "":
+			return exitSyntax, errors.New("--test-alert checks Prometheus, which all clusters share: leave out --name")
+		case *testAlert && len(monitored) > 0 && monitored[0].Prometheus != "":
+			return f.checkPrometheus(stdout, stderr, prom.Direct(monitored[0].Prometheus, *alertmanager).WithLocalLogins(), true)
 		case *alertmanager != "":
 			return exitSyntax, errors.New("--alertmanager needs --prometheus")
 		case *testAlert:
 			return exitSyntax, errors.New("--test-alert needs --prometheus")
+		case len(monitored) > 0:
+			return f.checkMonitored(stdout, monitored)
 		case overSSH && apiFlags != nil:
 			return exitSyntax, errors.New("--pve.* checks the API from this machine: leave out --all, --host and --file")
 		case overSSH:
@@ -59,6 +79,24 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 
 		return f.checkThisMachine(stdout, *flags)
 	}}
+}
+
+// checkMonitored checks the exporters of `quorate connect`, also those that are turned off. Without --name, it checks all exporters with
+// a token, and asks no question: a script that checks this machine must not miss one.
+func (f monitoredFlags) checkMonitored(stdout io.Writer, monitored []connect.Monitored) (int, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
+	defer cancel()
+
+	services := check.TokenServices(ctx, check.TokenServicesDir)
+	if *f.name != "" {
+		services = slices.DeleteFunc(services, func(s check.TokenService) bool { return s.Unit != monitored[0].Unit() })
+	}
+	for _, m := range monitored {
+		if !slices.ContainsFunc(services, func(s check.TokenService) bool { return s.Unit == m.Unit() }) {
+			services = append(services, check.TokenService{Unit: m.Unit(), State: "dead", Dir: m.Dir()})
+		}
+	}
+	return f.checkTokenServices(ctx, stdout, services)
 }
 
 // checkThisMachine checks an exporter with these flags of `quorate serve`. Without flags, it checks the services of this machine.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"io"
+	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -14,8 +15,10 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/command/whatif"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision"
 )
@@ -28,9 +31,23 @@ func newWhatIfCommand(app *kingpin.Application) subcommand {
 	c := app.Command("what-if", "Show what happens if nodes or OSDs fail. Shows for each guest on which node it starts, or why it stays off, "+
 		"and whether Ceph keeps its data available and can rebuild it. Changes nothing.")
 	lost := c.Arg("node|osd.N", "Nodes and OSDs that fail at the same time. Default: each node in turn.").Strings()
-	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
+	f := newMonitoredFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*whatif.Report, error) {
+		m, err := f.chosen(stderr)
+		if err != nil {
+			return lookupFailure(err)
+		}
+		if m != nil {
+			query := url.Values{nodestatus.LoseParameter: *lost}
+			if len(*lost) == 0 {
+				query.Set(nodestatus.LoseParameter, "")
+			}
+			return f.reportFromExporter(stdout, m, query, func(a nodestatus.Answer) (runner.Report, error) {
+				return whatif.OfExporter(a, m.Name, *lost)
+			})
+		}
+
+		return withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operation.Cluster) (*whatif.Report, error) {
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
 			return whatif.Run(ctx, cluster, *lost)
 		})

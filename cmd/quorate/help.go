@@ -83,7 +83,7 @@ func examples() map[string][]cli.Entry {
 		"": {
 			{Term: "quorate connect pve1 --notify ntfy://ntfy.sh/TOPIC", Text: "On a machine outside the cluster: set up the monitoring and its alerts."},
 			{Term: "quorate setup", Text: "On a node: install the exporter and its status page on all nodes."},
-			{Term: "quorate status --host pve1", Text: "On your own machine: show what is wrong with the cluster of pve1."},
+			{Term: "quorate status", Text: "On that machine or on a node: show what is wrong. Elsewhere, add --host pve1."},
 			{Term: "quorate runbook NodeDown", Text: "Show what to do about an alert."},
 			{Term: "quorate what-if pve2", Text: "Show where the guests of pve2 start if it fails."},
 			{Term: "quorate rolling-update --plan", Text: "Show what an update of all nodes would do."},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,11 +19,12 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/connect"
 )
 
 func newHistoryCommand(app *kingpin.Application) subcommand {
-	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers. Also shows the availability of each node and guest.")
-	f := newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON)
+	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers, or of the Prometheus of `quorate connect`. Also shows the availability of each node and guest.")
+	f := newMonitoredFlags(c, provision.FormatText, provision.FormatJSON)
 	var hasSince bool
 	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").IsSetByUser(&hasSince).String()
 	availability := c.Flag("availability", "Show for each node and guest the share of the time in which it ran when it should, and its outages. Without --since, the period is 30 days.").Bool()
@@ -52,6 +54,14 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		}
 		wantsAvailability := *availability || *month != ""
 
+		// A Prometheus that the user names is read whole, unless --name selects one of its clusters.
+		var monitored *connect.Monitored
+		if *prometheus == "" || *f.name != "" {
+			if monitored, err = f.chosen(stderr); err != nil {
+				return lookupFailure(err)
+			}
+		}
+
 		var report history.Report
 		var shares history.Availability
 		read := func(ctx context.Context, sources []history.Source) (code int, err error) {
@@ -62,10 +72,10 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			}
 			return exitFailed, err
 		}
-		readOne := func(address string) (code int, err error) {
+		readOne := func(p prom.Client) (code int, err error) {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 			defer cancel()
-			return read(ctx, []history.Source{{Pager: prom.Proxied(address, "").WithBundleNames()}})
+			return read(ctx, []history.Source{{Pager: p.WithBundleNames()}})
 		}
 		readAll := func(ctx context.Context, conn connection) (code int, err error) {
 			sources := remote.HistorySources(ctx, conn.fleet, conn.spec.NodeNames()...)
@@ -76,16 +86,23 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		}
 
 		var code int
-		if *prometheus != "" {
-			code, err = readOne(*prometheus)
-		} else {
+		switch {
+		case monitored != nil && cmp.Or(*prometheus, monitored.Prometheus) == "":
+			return exitFailed, errors.New("your Prometheus needs a login: add --name " + monitored.Name + " --prometheus https://USER:PASSWORD@HOST:PORT")
+		case monitored != nil && *prometheus == "":
+			code, err = readOne(prom.Direct(monitored.Prometheus, "").WithCluster(monitored.Name))
+		case monitored != nil:
+			code, err = readOne(prom.Proxied(*prometheus, "").WithCluster(monitored.Name))
+		case *prometheus != "":
+			code, err = readOne(prom.Proxied(*prometheus, ""))
+		default:
 			code, err = f.withConnection(stderr, readAll)
 			// If the nodes cannot be read, try the pager of this node, which needs neither root nor SSH.
 			here := pager.Local(pager.PrometheusPort)
 			namesCluster := *f.host != "" || *f.file != defaultFile
 			if err != nil && !namesCluster && isListening(here) {
 				fmt.Fprintf(stderr, "Only the pager of this node is read, so events can be missing: %v\n", err)
-				code, err = readOne("http://" + here)
+				code, err = readOne(prom.Proxied("http://"+here, ""))
 			}
 		}
 		if err != nil {

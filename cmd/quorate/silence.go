@@ -9,17 +9,21 @@ import (
 	"io/fs"
 	"os"
 	"os/user"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/command/silence"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/connect"
 )
 
 func newSilenceCommands(app *kingpin.Application) []subcommand {
@@ -29,32 +33,96 @@ func newSilenceCommands(app *kingpin.Application) []subcommand {
 
 // silenceFlags are the flags with which the silence commands find an Alertmanager.
 type silenceFlags struct {
-	*connectionFlags
+	monitoredFlags
 	alertmanager *string
 }
 
 func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 	return silenceFlags{
-		newRunningClusterFlags(c, formats...),
-		c.Flag("alertmanager", "Use this Alertmanager (default: that of a pager).").Envar(alertmanagerVariable).PlaceHolder("URL").String(),
+		newMonitoredFlags(c, formats...),
+		c.Flag("alertmanager", "Use this Alertmanager (default: that of `quorate connect`, or of a pager).").Envar(alertmanagerVariable).PlaceHolder("URL").String(),
 	}
 }
 
-// withPager calls do with an Alertmanager and its current silences. If --alertmanager is given, it uses that one. Otherwise it uses the
-// first pager that answers. It tries the pager of this node first, unless --host or a cluster file selects a cluster. Then it tries the
-// pagers of all nodes over SSH.
-func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, prom.Client, []prom.Silence) error) (int, error) {
+// A silenceFunc works with an Alertmanager and its current silences.
+type silenceFunc func(context.Context, prom.Client, []prom.Silence) error
+
+// withAlertmanager calls do with the Alertmanager of --alertmanager, or else with that of the clusters of `quorate connect`, which all
+// share one. Without such clusters, it uses a pager. The silences have no names of guests, because each cluster has its own.
+func (f silenceFlags) withAlertmanager(stderr io.Writer, monitored []connect.Monitored, do silenceFunc) (code int, err error) {
+	if *f.alertmanager == "" && len(monitored) == 0 {
+		return f.withPager(stderr, do)
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 
-	if *f.alertmanager != "" {
-		own := prom.Proxied("", *f.alertmanager).WithLocalLogins()
-		all, err := own.Silences(ctx)
-		if err != nil {
+	p := prom.Proxied("", *f.alertmanager).WithLocalLogins()
+	if *f.alertmanager == "" {
+		if p, err = monitored[0].Client(ctx); err != nil {
 			return exitUnreachable, err
 		}
-		return 0, do(ctx, own, all)
+		p.Prometheus = ""
 	}
+	all, err := p.Silences(ctx)
+	if err != nil {
+		return exitUnreachable, err
+	}
+	return 0, do(ctx, p, all)
+}
+
+// served returns the clusters of `quorate connect` that the command can mean. --alertmanager excludes them if it names another
+// Alertmanager than theirs, and --name does not say otherwise.
+func (f silenceFlags) served() ([]connect.Monitored, error) {
+	all, err := f.monitored()
+	if *f.alertmanager == "" || *f.name != "" {
+		return all, err
+	}
+	if err != nil || len(all) == 0 { // the flag alone is enough
+		return nil, nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
+	defer cancel()
+	if own, err := all[0].Client(ctx); err != nil || plainAddress(own.Alertmanager) != plainAddress(*f.alertmanager) {
+		return nil, nil
+	}
+	return all, nil
+}
+
+// plainAddress returns an address without the parts in which two spellings of it can differ.
+func plainAddress(address string) string {
+	address = strings.TrimSuffix(strings.TrimPrefix(prom.WithoutLogin(address), "http://"), "/")
+	return strings.Replace(address, "localhost:", "127.0.0.1:", 1)
+}
+
+// clusterOf returns the cluster of `quorate connect` that a new silence is for, or nil.
+func (f silenceFlags) clusterOf(s silence.Selection, served []connect.Monitored, stderr io.Writer) (*connect.Monitored, error) {
+	label := s.Labels["cluster"]
+	i := slices.IndexFunc(served, func(m connect.Monitored) bool { return m.Name == label })
+	namesObject := s.Node != "" || s.Guest != (pve.GuestSelector{})
+	switch {
+	case len(served) == 0:
+		return nil, nil
+	case i >= 0:
+		return &served[i], nil
+	case label != "" && *f.name != "":
+		return nil, &operation.UsageError{Text: "--name and --label name different clusters: leave out --label cluster=" + label}
+	case label != "": // the same Prometheus can have further clusters
+		other := served[0]
+		other.Name = label
+		return &other, nil
+	case *f.alertmanager != "" && *f.name == "" && !namesObject: // the user's own alerts need not have a cluster
+		return nil, nil
+	}
+	one, err := chooseMonitored(served, os.Stdin, stderr)
+	return &one, err
+}
+
+// withPager calls do with the first pager that answers. It tries the pager of this node first, unless --host or a cluster file selects a
+// cluster. Then it tries the pagers of all nodes over SSH.
+func (f silenceFlags) withPager(stderr io.Writer, do silenceFunc) (int, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
+	defer cancel()
 
 	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
 		here := prom.Here()
@@ -93,6 +161,9 @@ func (f silenceFlags) clusterFlags() string {
 	if *f.alertmanager != "" {
 		return " --alertmanager URL"
 	}
+	if *f.name != "" {
+		return " --name " + *f.name
+	}
 	return f.connectionFlags.clusterFlags()
 }
 
@@ -102,7 +173,7 @@ type selectorFlags struct{ alert, node, guest, labels *[]string }
 
 func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
 	const nodeHelp = "Only alerts about this node, its links, OSDs and disks. Those about its guests need --alert or --guest. " +
-		"With --alertmanager and --label cluster=NAME, also the warnings that its absence causes."
+		"After `quorate connect`, or with --label cluster=NAME in your own Alertmanager, also the warnings that its absence causes."
 	return selectorFlags{
 		alert:  c.Flag("alert", "Only the alert with this name.").PlaceHolder("NAME").Strings(),
 		node:   c.Flag("node", nodeHelp).PlaceHolder("NODE").Strings(),
@@ -170,12 +241,29 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitSyntax, err
 		}
-		if selection.Guest.Name != "" && *f.alertmanager != "" {
+		served, err := f.served()
+		if err != nil {
+			return lookupFailure(err)
+		}
+		cluster, err := f.clusterOf(selection, served, stderr)
+		if err != nil {
+			return lookupFailure(err)
+		}
+		if selection.Guest.Name != "" && *f.alertmanager != "" && cluster == nil {
 			return exitSyntax, errors.New("--guest: Alertmanager has no names of guests: write its VMID, or leave out --alertmanager")
 		}
 
-		return f.withPager(stderr, func(ctx context.Context, chain prom.Client, _ []prom.Silence) error {
-			if r.Selector, err = selection.Resolve(ctx, chain); err != nil {
+		return f.withAlertmanager(stderr, served, func(ctx context.Context, chain prom.Client, _ []prom.Silence) error {
+			if cluster == nil {
+				r.Selector, err = selection.Resolve(ctx, chain)
+			} else {
+				chain.Prometheus = cluster.Prometheus
+				chain = chain.WithBundleNames().WithCluster(cluster.Name)
+				r.Selector, err = selection.ResolveIn(ctx, prom.Direct(cluster.Prometheus, "").WithBundleNames(), cluster.Name)
+			}
+			if errors.Is(err, silence.ErrUnchecked) {
+				printText(stderr, "note: %s\n", errorText(err))
+			} else if err != nil {
 				return err
 			}
 
@@ -190,7 +278,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 				return writeCompactJSON(stdout, added)
 			}
 			printText(stdout, "Added the silence %s\n", added.Describe(time.Now()))
-			if *f.alertmanager != "" {
+			if *f.alertmanager != "" && cluster == nil {
 				printClusterOfSilence(stdout, selection, r.Selector)
 			}
 			printNodeOfSilence(stdout, r.Selector)
@@ -258,7 +346,14 @@ func newSilenceList(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("list", "List the silences that have not ended.")
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return f.withPager(stderr, func(_ context.Context, _ prom.Client, all []prom.Silence) error {
+		served, err := f.served()
+		if err != nil {
+			return lookupFailure(err)
+		}
+		return f.withAlertmanager(stderr, served, func(_ context.Context, _ prom.Client, all []prom.Silence) error {
+			if *f.name != "" {
+				all = silence.OfCluster(all, served[0].Name)
+			}
 			if *f.format == provision.FormatJSON {
 				return writeCompactJSON(stdout, append([]prom.Silence{}, all...))
 			}
@@ -272,7 +367,11 @@ func newSilenceEnd(parent *kingpin.CmdClause) subcommand {
 	ids := c.Arg("id", "The IDs from `quorate silence list`.").Required().Strings()
 	f := newSilenceFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return f.withPager(stderr, func(ctx context.Context, chain prom.Client, all []prom.Silence) error {
+		served, err := f.served()
+		if err != nil {
+			return lookupFailure(err)
+		}
+		return f.withAlertmanager(stderr, served, func(ctx context.Context, chain prom.Client, all []prom.Silence) error {
 			chosen, err := silence.Find(all, *ids...)
 			if err != nil {
 				return err

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/command/status"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
@@ -19,24 +21,40 @@ import (
 
 // statusFlags are the flags of `quorate status`.
 type statusFlags struct {
-	*connectionFlags
+	monitoredFlags
 	acceptedChecks, prometheus *string
 	direct                     *bool
 }
 
 func newStatusFlags(c *kingpin.CmdClause) statusFlags {
 	return statusFlags{
-		connectionFlags: newRunningClusterFlags(c, provision.FormatText, provision.FormatJSON),
-		acceptedChecks:  acceptFlag(c),
-		prometheus:      c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String(),
-		direct:          c.Flag("direct", "Ask each node, also if the exporter of this node has a verdict.").Bool(),
+		monitoredFlags: newMonitoredFlags(c, provision.FormatText, provision.FormatJSON),
+		acceptedChecks: acceptFlag(c),
+		prometheus:     c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String(),
+		direct:         c.Flag("direct", "Ask each node over SSH, also if an exporter on this machine has a verdict.").Bool(),
 	}
 }
 
 func newStatusCommand(app *kingpin.Application) subcommand {
 	c := app.Command("status", "Show the state of the cluster. Also shows whether the cluster survives the loss of a node. Changes nothing.")
 	f := newStatusFlags(c)
+	var hasPrometheusFlag bool // the environment variable names no cluster, and a token's exporter needs no alerts
+	c.GetFlag("prometheus").IsSetByUser(&hasPrometheusFlag)
+
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		switch m, err := f.chosen(stderr); {
+		case err != nil:
+			return lookupFailure(err)
+		case m == nil:
+		case *f.direct || hasPrometheusFlag || *f.transport != nodes.ViaAPI:
+			*f.host = m.Node
+		default:
+			query := url.Values{nodestatus.AcceptParameter: splitList(*f.acceptedChecks)}
+			return f.reportFromExporter(stdout, m, query, func(a nodestatus.Answer) (runner.Report, error) {
+				return status.OfTokenExporter(a, m.Name, m.Unit()), nil
+			})
+		}
+
 		if report := f.readLocal(stderr); report != nil {
 			if err := f.writeResult(stdout, report); err != nil {
 				return exitFailed, err
@@ -53,7 +71,7 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 			return status.Read(ctx, cluster, splitList(*f.acceptedChecks)...)
 		})
 		if errors.Is(err, errNoCluster) {
-			err = fmt.Errorf("%w\nWith only a token, open the status page of the exporter instead. Its default address is http://localhost:9921/", err)
+			err = fmt.Errorf("%w\nWith a token, run it on the machine that `quorate connect` has set up, or open the status page of the exporter", err)
 		}
 		return code, err
 	}}

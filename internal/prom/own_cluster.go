@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/promql"
 )
 
@@ -38,6 +40,24 @@ func (p Client) WithClusterOf(ctx context.Context, exporterID uint32) (Client, e
 	}
 	p.cluster = new(slices.Min(labels))
 	return p, nil
+}
+
+// WithCluster returns a Client that reads only the series with this value of the label "cluster".
+func (p Client) WithCluster(name string) Client {
+	p.cluster = &name
+	return p
+}
+
+// ValuesInCluster returns the values that a label has had in the series of a cluster, for as long as Prometheus keeps them.
+func (p Client) ValuesInCluster(ctx context.Context, cluster, label string) ([]string, error) {
+	query := url.Values{"match[]": {fmt.Sprintf("{cluster=%q}", cluster)}}
+	return prometheusData[[]string](ctx, p, request{path: "/api/v1/label/" + url.PathEscape(label) + "/values", query: query})
+}
+
+// UnnamedGuests returns the guests that have no name now, with those that they had in the last 30 days. Proxmox VE reports no name for a
+// guest of a node that is down, and nothing if the whole cluster is.
+func (p Client) UnnamedGuests(ctx context.Context) ([]pve.Guest, error) {
+	return p.queryGuests(ctx, `group by (id, name) (last_over_time(pve_guest_info{name!=""}[30d])) unless on (id) pve_guest_info{name!=""}`)
 }
 
 // withClusterLabel adds a matcher for the label "cluster" to each selector of a query.

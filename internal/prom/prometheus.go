@@ -138,7 +138,11 @@ func (p Client) Targets(ctx context.Context) ([]v1.ActiveTarget, error) {
 func (p Client) Guests(ctx context.Context) ([]pve.Guest, error) {
 	const named = `group by (id, name) (pve_guest_info{name!=""})
 		or on (id) (group by (id, name) (last_over_time(pve_guest_info{name!=""}[1h])) and on (id) pve_guest_info)`
-	rows, err := p.Query(ctx, named, time.Time{})
+	return p.queryGuests(ctx, named)
+}
+
+func (p Client) queryGuests(ctx context.Context, query string) ([]pve.Guest, error) {
+	rows, err := p.Query(ctx, query, time.Time{})
 	if err != nil {
 		return nil, fmt.Errorf("read the guests from Prometheus: %w", err)
 	}

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/notify"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/provision/connect/stack"
@@ -14,6 +16,9 @@ import (
 
 // checkAddresses returns an error for the mistakes in --notify and --heartbeat that show without a message.
 func (r *Run) checkAddresses(ctx context.Context) error {
+	if err := checkTypedAddresses(r.Notify); err != nil {
+		return usage(err.Error())
+	}
 	if err := stack.CheckFlags(r.Notify, r.Heartbeat); err != nil {
 		return usage(err.Error())
 	}
@@ -37,6 +42,20 @@ func (r *Run) checkAddresses(ctx context.Context) error {
 			if r.isUnknownHost(ctx, u.Hostname()) {
 				return usage("this machine does not find " + u.Hostname() + " in DNS: correct the address after --notify or --heartbeat")
 			}
+		}
+	}
+	return nil
+}
+
+// checkTypedAddresses refuses an address that Alertmanager cannot send to, before the user is told to write it into a file.
+func checkTypedAddresses(entries []string) error {
+	for _, entry := range entries {
+		typed, err := notify.ParseNotify(entry)
+		if err != nil || !strings.Contains(entry, "://") { // stack.CheckFlags judges these
+			continue
+		}
+		if err := ammerge.CheckAddresses(typed); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package connect
 import (
 	"context"
 	"io/fs"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -27,7 +28,11 @@ func (r *Run) tokenStep(t *target) engine.Step {
 		return step
 	}
 
-	step.Plan = r.tokenEnv(t.instance, t.wantRecord, t.cluster.name()).Plan(setup.PlanMachineToken)
+	planToken := r.tokenEnv(t.instance, t.wantRecord, t.cluster.name()).Plan(setup.PlanMachineToken)
+	step.Plan = func(ctx context.Context) ([]engine.Change, error) {
+		changes, err := planToken(ctx)
+		return append(changes, r.noteOtherTokens(ctx, t)...), err
+	}
 	step.Wait = func(ctx context.Context, report operation.Reporter) error {
 		poll := wait.Poll{Clock: r.Machine.Clock, What: "the API to accept the token", Limit: 20 * time.Second, Show: report.ShowWait("")}
 		return poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
@@ -38,6 +43,25 @@ func (r *Run) tokenStep(t *target) engine.Step {
 		})
 	}
 	return step
+}
+
+// noteOtherTokens names the tokens that this command has created on other machines, or on this one before it was rebuilt. None is
+// removed, because its machine may still run.
+func (r *Run) noteOtherTokens(ctx context.Context, t *target) (notes []engine.Change) {
+	tokens, err := pve.Read[[]struct {
+		Name string `json:"tokenid"`
+	}](ctx, t.cluster.api, "/access/users/"+tokenUser+"/token")
+	if err != nil {
+		r.Machine.Log.Debug("no other token is named; the user may not exist yet", "err", err)
+	}
+
+	for _, token := range tokens {
+		if strings.HasPrefix(token.Name, "quorate-") && token.Name != t.wantRecord.TokenName {
+			notes = append(notes, machine.Note("token/"+token.Name, "the token "+token.Name+" of an earlier setup stays; "+
+				"if its machine is gone, run `pveum user token remove "+tokenUser+" "+token.Name+"` on a node"))
+		}
+	}
+	return notes
 }
 
 // planSavedToken keeps a file that has the wanted token, with its comments.

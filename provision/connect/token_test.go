@@ -19,3 +19,17 @@ func TestALaterRunReplacesATokenThatWasDeleted(t *testing.T) {
 	w.connect("")
 	w.wantWorking("pve", 3)
 }
+
+func TestAMachineWithoutItsFilesNamesTheOldToken(t *testing.T) {
+	w := newWorld(t)
+	if out := w.connect(w.host(1)); strings.Contains(out, "earlier setup") {
+		t.Errorf("the first run names a token:\n%s", out)
+	}
+	old := regexp.MustCompile(`quorate-[\w-]+`).FindString(w.tokens())
+
+	must(t, w.runUnit("stop", "quorate@pve"))
+	rebuilt := newWorld(t)
+	rebuilt.clusters = w.clusters
+	wantText(t, rebuilt.connect(w.host(1)), "`pveum user token remove monitor@pve "+old+"`")
+	wantText(t, w.tokens(), old)
+}

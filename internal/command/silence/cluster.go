@@ -48,3 +48,11 @@ func clustersWithAlerts(ctx context.Context, p prom.Client) []string {
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+// OfCluster returns the silences that are not limited to another cluster.
+func OfCluster(all []prom.Silence, name string) []prom.Silence {
+	isOther := func(match string) bool {
+		return strings.HasPrefix(match, "cluster=") && !strings.HasPrefix(match, "cluster=~") && match != "cluster="+name
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(s prom.Silence) bool { return slices.ContainsFunc(s.Matches, isOther) })
+}

@@ -64,13 +64,9 @@ func (s Selection) IsWholeNode() bool {
 // would match nothing. If there is no Prometheus or it does not answer, these checks are skipped, so that silencing still works. Only a
 // guest that is given by name cannot be resolved without Prometheus.
 func (s Selection) Resolve(ctx context.Context, p prom.Client) (prom.Selector, error) {
-	selector := prom.Selector{Alert: s.Alert, Node: s.Node, Guest: s.Guest.ID.VMID, Labels: s.Labels}
-	if s.Guest.Name != "" {
-		guest, err := findGuest(ctx, p, s.Guest)
-		if err != nil {
-			return prom.Selector{}, err
-		}
-		selector.Guest = guest.VMID
+	selector, err := s.selector(ctx, p)
+	if err != nil {
+		return prom.Selector{}, err
 	}
 	if p.Prometheus == "" {
 		return s.inOwnAlertmanager(ctx, p, selector)
@@ -81,8 +77,21 @@ func (s Selection) Resolve(ctx context.Context, p prom.Client) (prom.Selector, e
 	return selector, checkNode(ctx, p, s.Node)
 }
 
+func (s Selection) selector(ctx context.Context, p prom.Client) (prom.Selector, error) {
+	selector := prom.Selector{Alert: s.Alert, Node: s.Node, Guest: s.Guest.ID.VMID, Labels: s.Labels}
+	if s.Guest.Name == "" {
+		return selector, nil
+	}
+	guest, err := findGuest(ctx, p, s.Guest)
+	selector.Guest = guest.VMID
+	return selector, err
+}
+
 func findGuest(ctx context.Context, p prom.Client, guest pve.GuestSelector) (pve.Guest, error) {
 	guests, err := p.Guests(ctx)
+	if err == nil && !slices.ContainsFunc(guests, func(g pve.Guest) bool { return g.Name == guest.Name }) {
+		guests, err = p.UnnamedGuests(ctx)
+	}
 	if err != nil {
 		return pve.Guest{}, fmt.Errorf("%w: write the ID of %s, such as vm:100", err, guest)
 	}

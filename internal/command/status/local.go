@@ -192,6 +192,9 @@ func (r *Report) sourceSection() (s verdict.Section) {
 	}
 
 	s = verdict.Section{Title: "Source", Text: "the exporter of " + r.answer.Node + "; `quorate status --direct` asks each node"}
+	if r.unit != "" {
+		s.Text = r.unit + ", which reads the API with a token"
+	}
 	s.Lines = r.notReadLines()
 	return s
 }

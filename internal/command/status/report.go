@@ -23,6 +23,9 @@ type Report struct {
 	Unknown  []string  `json:"unknown,omitempty"` // values that the health depends on and that could not be read
 	NotRead  []string  `json:"notRead,omitempty"` // other values that could not be read
 
+	// Monitoring says why no alert can get out. Only an exporter with a token reports that.
+	Monitoring string `json:"monitoring,omitempty"`
+
 	// Operations are the long operations that have not ended, and those whose result the user has not seen yet.
 	Operations []Operation `json:"operations,omitempty"`
 
@@ -53,7 +56,8 @@ type Report struct {
 
 	state     cluster.State
 	exporters map[string]*nodes.Exporter // the exporters that work, by node
-	answer    *nodestatus.Answer         // nil unless the report is from ReadLocal
+	answer    *nodestatus.Answer         // nil unless the report is from an exporter
+	unit      string                     // of that exporter, if it has only a token
 }
 
 // An HA is the state of the HA manager.
@@ -77,11 +81,15 @@ type Loss struct {
 // OK reports whether the cluster is healthy and survives the loss of any node. It decides the exit code, which scripts check before they
 // take a node down. So the risk of a node loss makes it false too, unless the user has accepted that risk.
 func (r *Report) OK() bool {
+	return len(r.Details) == 0 && !r.isLossARisk() && r.Monitoring == "" && len(r.gaps()) == 0
+}
+
+func (r *Report) isLossARisk() bool {
 	notTolerated := func(p cluster.Problem) bool {
 		isOpenRisk := p.Code == cluster.NodeLossNotTolerated && !p.Accepted
 		return isOpenRisk || p.Code == cluster.FailoverUnknown
 	}
-	return len(r.Details) == 0 && !slices.ContainsFunc(r.Risks, notTolerated)
+	return slices.ContainsFunc(r.Risks, notTolerated)
 }
 
 // State returns all that was read.

@@ -27,22 +27,40 @@ func (r *Report) Highlights() []ui.Highlight { return []ui.Highlight{r.headline(
 
 func (r *Report) headline() ui.Highlight {
 	name := strings.TrimSpace("Cluster " + plaintext.Line(r.Cluster)) // the name is unknown without pve-cluster
-	if len(r.Details) > 0 {
-		return ui.Highlight{Text: name + ": NOT HEALTHY", Color: ui.Red}
+	line := r.health()
+	line.Text = name + ": " + line.Text
+	if r.Monitoring != "" {
+		return ui.Highlight{Text: "MONITORING BROKEN; " + line.Text, Color: ui.Red}
 	}
+	return line
+}
+
+func (r *Report) health() ui.Highlight {
+	switch {
+	case r.answer != nil && r.answer.LacksAccess:
+		return ui.Highlight{Text: "NOT MONITORED", Color: ui.Red}
+	case len(r.Details) > 0:
+		return ui.Highlight{Text: "NOT HEALTHY", Color: ui.Red}
+	case len(r.gaps()) > 0:
+		return ui.Highlight{Text: "no problem found, but not all is read", Color: ui.Yellow}
+	}
+
 	var but []string
-	if !r.OK() {
+	if r.isLossARisk() {
 		but = append(but, "the loss of a node is a risk")
 	}
-	if r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return pve.TaskType(t.Type) == pve.TaskBackup }) {
+	if r.answer != nil && r.answer.UnreadDisks != nil {
+		but = append(but, "some disks are not read yet")
+	}
+	if r.Pager == nil && r.answer == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return pve.TaskType(t.Type) == pve.TaskBackup }) {
 		// A failed backup task is not a problem by itself, because a later backup may have saved the guests. With a pager, the alert
 		// BackupFailed checks that instead.
 		but = append(but, "a backup failed in the last 24 hours")
 	}
 	if but != nil {
-		return ui.Highlight{Text: name + ": healthy, but " + strings.Join(but, ", and "), Color: ui.Yellow}
+		return ui.Highlight{Text: "healthy, but " + strings.Join(but, ", and "), Color: ui.Yellow}
 	}
-	return ui.Highlight{Text: name + ": healthy", Color: ui.Green}
+	return ui.Highlight{Text: "healthy", Color: ui.Green}
 }
 
 // Text returns the report for people. The problems are first.
@@ -63,6 +81,9 @@ func (r *Report) Text() string {
 
 // writeProblems writes a line for each problem, with effects indented. If an alert fires for it, a second line has its runbook.
 func (r *Report) writeProblems(b *strings.Builder) {
+	if r.Monitoring != "" {
+		fmt.Fprintf(b, "  ! %s\n", plaintext.Line(r.Monitoring))
+	}
 	for i, p := range r.Details {
 		mark := "!"
 		if p.IsEffect() {
@@ -75,6 +96,9 @@ func (r *Report) writeProblems(b *strings.Builder) {
 		if len(p.Alerts) > 0 && p.Runbook != "" {
 			fmt.Fprintf(b, "  %*s %s\n", len(mark), "", plaintext.Line(runbookText(p)))
 		}
+	}
+	for _, gap := range r.gaps() {
+		fmt.Fprintf(b, "  ? unknown: %s\n", plaintext.Line(gap))
 	}
 }
 
@@ -136,7 +160,7 @@ func (r *Report) taskSection() (s verdict.Section) {
 		add("locked guests", strings.Join(locked, ", "))
 	}
 
-	if r.answer == nil { // in a report from ReadLocal, sourceSection has these lines
+	if r.answer == nil { // in a report from an exporter, sourceSection has these lines
 		s.Lines = append(s.Lines, r.notReadLines()...)
 	}
 	return s

@@ -32,6 +32,8 @@ func (r *Report) OK() bool {
 	})
 }
 
+var errOneNode = errors.New("the cluster has only one node, so no guest can fail over")
+
 // Run returns the forecast for the simultaneous loss of all named nodes and OSDs. An OSD is named as osd.4 or 4. Without names, Run returns
 // a separate forecast for the loss of each online node.
 func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, error) {
@@ -45,7 +47,7 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 		return nil, err
 	}
 	if len(s.Nodes) == 1 {
-		return nil, errors.New("the cluster has only one node, so no guest can fail over")
+		return nil, errOneNode
 	}
 
 	c.LocateQDevice(ctx, &s)

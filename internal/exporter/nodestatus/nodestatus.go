@@ -1,4 +1,4 @@
-// Package nodestatus defines the JSON that an exporter serves to `quorate status` on the same node. It is a package of its own because both
+// Package nodestatus defines the JSON that an exporter serves to commands on the same machine. It is a package of its own because both
 // need these types, and the exporter must not import the packages of commands. It does no I/O.
 package nodestatus
 
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
@@ -19,6 +20,9 @@ const (
 	Path = "/-/status"
 	// AcceptParameter is the URL parameter for a Ceph health check that should not count as a problem. It can be repeated.
 	AcceptParameter = "accept"
+	// LoseParameter is the URL parameter that asks for a Forecast. Each value is a node or an OSD, and all fail together. One empty value
+	// stands for each node in turn.
+	LoseParameter = "lose"
 	// Format is the version of Answer. Increase it if `quorate status` of another release would misread the JSON.
 	Format = 1
 )
@@ -41,6 +45,22 @@ type Answer struct {
 	Migrations []migration.Progress `json:"migrations"`
 	Tasks      *Tasks               `json:"tasks"`   // nil if they were not read
 	NotRead    []string             `json:"notRead"` // what could not be read, but does not affect the verdict
+
+	// Only an exporter with a token sets the next fields.
+	LacksAccess bool     `json:"lacksAccess,omitempty"` // it reads no node, because of its token or a certificate
+	UnreadDisks []string `json:"unreadDisks,omitempty"` // the nodes whose pools or disks are not read yet
+	Monitoring  string   `json:"monitoring,omitempty"`  // why no alert can get out
+
+	Forecast *Forecast `json:"forecast,omitempty"` // nil without LoseParameter
+}
+
+// A Forecast has the answers for `quorate what-if`. They ignore a name that does not exist or is down, so the client must check the names.
+type Forecast struct {
+	HasQuorum bool              `json:"hasQuorum"` // without it, there are no answers
+	Answers   []forecast.Answer `json:"answers"`
+	Nodes     []cluster.Node    `json:"nodes"`
+	HasNoCeph bool              `json:"hasNoCeph"`
+	OSDsUp    map[int]bool      `json:"osdsUp"` // nil if Ceph was not read
 }
 
 // A Problem is a cluster.Problem with its note as finished text. The client cannot make the note itself, because the note depends on fields

@@ -29,7 +29,7 @@ const (
 	tasksTimeout = 1500 * time.Millisecond
 )
 
-// statusPage serves the JSON that `quorate status` reads from the exporter of its own node.
+// statusPage serves the JSON that `quorate status` reads from an exporter of its own machine.
 type statusPage struct {
 	home    home
 	sources sharedRead[statusSources]
@@ -47,7 +47,8 @@ type statusSources struct {
 
 func (p *statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
 	accept := slices.Compact(slices.Sorted(slices.Values(query[nodestatus.AcceptParameter])))
-	return fmt.Sprintf("%q", accept), func(ctx context.Context) http.Handler {
+	lose := slices.Compact(slices.Sorted(slices.Values(query[nodestatus.LoseParameter])))
+	return fmt.Sprintf("%q %q", accept, lose), func(ctx context.Context) http.Handler {
 		sources := p.sources.do(ctx, p.read)
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if sources.setupErr != nil {
@@ -55,9 +56,17 @@ func (p *statusPage) Prepare(query url.Values) (string, func(context.Context) ht
 				return
 			}
 
+			answer := sources.answer(accept)
+			if fault := p.home.cfg.AlertPath.Answer().Fault; fault != nil && sources.state.Remote {
+				answer.Monitoring = fault.Description + " " + fault.FirstStep
+			}
+			if len(lose) > 0 {
+				answer.Forecast = newForecast(sources.state, lose)
+			}
+
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
-			_ = json.NewEncoder(w).Encode(sources.answer(accept)) // w is a buffer; if encoding fails, `quorate status` refuses the empty answer
+			_ = json.NewEncoder(w).Encode(answer) // w is a buffer; if encoding fails, `quorate status` refuses the empty answer
 		})
 	}, nil
 }
@@ -98,6 +107,10 @@ func (s statusSources) answer(accept []string) nodestatus.Answer {
 	answer.Gaps = s.gaps
 	answer.Migrations = s.state.Migrations
 	answer.Operations = s.running.All
+	if s.state.Remote {
+		answer.LacksAccess = s.state.AccessFault != ""
+		answer.UnreadDisks = s.state.UnknownDisks
+	}
 
 	if s.running.Unread != "" {
 		answer.NotRead = append(answer.NotRead, "operations: "+s.running.Unread)
@@ -106,6 +119,7 @@ func (s statusSources) answer(accept []string) nodestatus.Answer {
 	case s.tasksErr != nil && slices.Contains(s.state.Down, cluster.ClusterService):
 		// The CA is in /etc/pve, so the error would advise to renew certificates that are valid.
 		answer.NotRead = append(answer.NotRead, "tasks: the API does not work without pve-cluster")
+	case s.tasksErr != nil && s.state.LastAnswer != nil: // a problem has the reason
 	case s.tasksErr != nil:
 		answer.NotRead = append(answer.NotRead, "tasks: "+s.tasksErr.Error())
 	case s.state.HasQuorum():
@@ -137,7 +151,7 @@ func (p *statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s clu
 // checkSetup returns an error if this exporter lacks a collector or a pager. Its verdict would then miss faults that `quorate status
 // --direct` finds by asking each node.
 func checkSetup(s cluster.State, f collector.MetricSet) error {
-	if s.Remote { // `quorate connect` shows its verdict. `quorate status` takes only that of its own node
+	if s.Remote { // it reads all nodes through the API
 		return nil
 	}
 

@@ -23,6 +23,8 @@ func answerTo(line string) (answer string, isQuestion bool) {
 	switch {
 	case strings.HasSuffix(line, "Type yes to continue: "):
 		return "yes", true
+	case strings.HasPrefix(line, "Which cluster") && strings.HasSuffix(line, ": "):
+		return "lab", true
 	case strings.HasPrefix(strings.ToLower(line), "password") && strings.HasSuffix(line, ": "):
 		return rootPassword, true
 	}

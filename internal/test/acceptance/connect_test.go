@@ -162,7 +162,7 @@ func (s *connectSite) alertmanagerPassword(t *testing.T) string {
 // wantSilencesOnlyFromRoot runs the command of the guide as root, and as another user.
 func (s *connectSite) wantSilencesOnlyFromRoot(t *testing.T) {
 	t.Helper()
-	const add = "quorate silence add --guest 105 --label cluster=pve --for 30d --alertmanager http://localhost:9093"
+	const add = "quorate silence add --guest 105 --for 30d"
 	s.mustType(t, add)
 	if out := s.sh(t, "setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/local/bin/"+add+" 2>&1 || true"); !strings.Contains(out, "run this as root") {
 		t.Errorf("another user gets: %s", out)
@@ -263,10 +263,12 @@ func TestLabConnectOnANewDebian(t *testing.T) {
 			s.mustType(t, "quorate check")
 			s.mustType(t, "quorate check --prometheus http://localhost:9090")
 			s.wantSilencesOnlyFromRoot(t)
+			s.wantCommandsWithoutFlags(t)
 			s.wantNoChange(t, readmeCommands(t)[1])
 			s.wantNoChange(t, "quorate connect")
 			s.wantRestartsAfterACrash(t)
 			s.loseANode(t, output, nodeDownTitle)
+			s.wantCommandsInAnOutage(t)
 		})
 	}
 }
