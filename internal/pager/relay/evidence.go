@@ -93,6 +93,20 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 	return over && err == nil
 }
 
+// lastEnds is a query for the last time of the past day at which a rule had ended its alert. A rule ends the series ALERTS at once. When
+// Prometheus stops, queries return the last sample for 5 minutes, which is longer than this range. The slowest rules take 4 minutes.
+const lastEnds = `max_over_time(timestamp(present_over_time(ALERTS{alertname=%[1]q, alertstate="firing"}[270s])
+	unless ignoring (alertstate) ALERTS{alertname=%[1]q})[1d:15s])`
+
+// hasEndedSince returns whether the rule of a firing alert has ended it after a time, so that this is another fault.
+func (e *evidence) hasEndedSince(ctx context.Context, a Alert, since time.Time) bool {
+	if !a.StartsAt.After(since) {
+		return false
+	}
+	ended, _ := e.timeOf(ctx, a, fmt.Sprintf(lastEnds, a.Labels["alertname"])) // after an error, the next webhook asks again
+	return ended.After(since)
+}
+
 // hasSlowRule returns whether the rule of an alert has an evaluation interval of a minute or more. The last sample of its series ALERTS is
 // then often older than 45 s while the alert still fires. So the age of that sample does not show whether the alert has ended.
 func (a Alert) hasSlowRule() bool { return a.timing().interval >= time.Minute }

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -94,17 +95,20 @@ func TestTheRelayAloneTimesTheReminders(t *testing.T) {
 }
 
 // A rolling update gives each standing warning a new start on all pagers.
-func TestAWarningWithANewStartIsSentOnlyIfItsEndMayHaveBeenSent(t *testing.T) {
+func TestAWarningWithANewStartIsSentOnlyIfItHasEndedOrItsEndMayHaveBeenSent(t *testing.T) {
+	ended := fmt.Sprintf(lastEnds, "CephOSDFull")
 	const exporterDown = `min(up{job="proxmox"}) == 0`
 	for name, tt := range map[string]struct {
 		change func(*resetLab, Alert)
 		isSent bool
 	}{
-		"no pager has sent an end":   {func(*resetLab, Alert) {}, false},
-		"a pager has sent an end":    {func(l *resetLab, a Alert) { l.results[endSent] = timeFor(a, l.now.Add(-time.Minute)) }, true},
-		"an exporter is down":        {func(l *resetLab, _ Alert) { l.results[exporterDown] = samples("", 0) }, true},
-		"an exporter may be down":    {func(l *resetLab, _ Alert) { l.results[exporterDown] = "not JSON" }, true},
-		"Prometheus does not answer": {func(l *resetLab, _ Alert) { l.results[endSent] = "not JSON" }, true},
+		"no pager has sent an end":    {func(*resetLab, Alert) {}, false},
+		"a pager has sent an end":     {func(l *resetLab, a Alert) { l.results[endSent] = timeFor(a, l.now.Add(-time.Minute)) }, true},
+		"its rule has ended it":       {func(l *resetLab, a Alert) { l.results[ended] = timeFor(a, l.now.Add(-time.Minute)) }, true},
+		"that was before its message": {func(l *resetLab, a Alert) { l.results[ended] = timeFor(a, l.now.Add(-2*time.Hour)) }, false},
+		"an exporter is down":         {func(l *resetLab, _ Alert) { l.results[exporterDown] = samples("", 0) }, true},
+		"an exporter may be down":     {func(l *resetLab, _ Alert) { l.results[exporterDown] = "not JSON" }, true},
+		"Prometheus does not answer":  {func(l *resetLab, _ Alert) { l.results[endSent] = "not JSON" }, true},
 	} {
 		l := newResetLab(t)
 		a := l.fire("CephOSDFull", "active")
