@@ -21,6 +21,9 @@ func (p Client) alertmanager(l limits) (program, error) {
 
 // An Alert is an alert as the API of Alertmanager lists it.
 type Alert struct {
+	Fingerprint  string // a hash of the labels
+	GeneratorURL string // "" unless a Prometheus has sent it
+
 	Labels      map[string]string
 	Annotations map[string]string
 	StartsAt    time.Time

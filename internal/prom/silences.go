@@ -36,6 +36,8 @@ type Silence struct {
 	Absence bool      `json:"absence,omitempty"` // it also covers the warnings that the absence of its node causes
 
 	Subject string `json:"-"` // Matches as one line, with the names of guests
+
+	alternatives [][]matcher // the matchers of each of IDs
 }
 
 // shortIDLength is the number of characters of a silence's ID that are shown to the user.
@@ -77,16 +79,34 @@ type apiStatus struct {
 
 // Silences returns the silences that have not ended.
 func (p Client) Silences(ctx context.Context) ([]Silence, error) {
+	current, _, err := p.readSilences(ctx)
+	return mergeSilences(current, p.guestsIn(ctx, current)), err
+}
+
+// AllSilences also returns those that have ended, which Alertmanager keeps for 5 days. Their subjects lack the names of guests.
+func (p Client) AllSilences(ctx context.Context) (current, ended []Silence, _ error) {
+	storedCurrent, storedEnded, err := p.readSilences(ctx)
+	return mergeSilences(storedCurrent, nil), mergeSilences(storedEnded, nil), err
+}
+
+func (p Client) readSilences(ctx context.Context) (current, ended []apiSilence, _ error) {
 	alertmanager, err := p.alertmanager(p.silenceLimits())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	stored, err := receive[[]apiSilence](ctx, alertmanager, request{path: "/api/v2/silences"})
 	if err != nil {
-		return nil, fmt.Errorf("read the silences from Alertmanager: %w", err)
+		return nil, nil, fmt.Errorf("read the silences from Alertmanager: %w", err)
 	}
-	stored = slices.DeleteFunc(stored, func(s apiSilence) bool { return s.Status != nil && s.Status.State == "expired" })
-	return mergeSilences(stored, p.guestsIn(ctx, stored)), nil
+
+	for _, s := range stored {
+		if s.Status != nil && s.Status.State == "expired" {
+			ended = append(ended, s)
+		} else {
+			current = append(current, s)
+		}
+	}
+	return current, ended, nil
 }
 
 // guestsIn reads the guests from Prometheus if any of the silences is about a guest. The guests only supply names for display, so after an
@@ -185,6 +205,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 	var all []Silence
 	for _, s := range stored {
 		one := Silence{IDs: []string{s.ID}, Begins: s.StartsAt, Ends: s.EndsAt, By: s.CreatedBy, Comment: s.Comment}
+		one.alternatives = [][]matcher{s.Matchers}
 		s.Matchers, one.Absence = cutAbsence(s.Matchers)
 		s.Matchers, _ = cutMatchers(s.Matchers, exceptGuestsMatchers()) // they are part of the condition "node NAME"
 		var subjects []string
@@ -198,6 +219,7 @@ func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
 		if i, known := index[k]; known {
 			all[i].IDs = append(all[i].IDs, s.ID)
 			slices.Sort(all[i].IDs)
+			all[i].alternatives = append(all[i].alternatives, one.alternatives...)
 			all[i].Absence = all[i].Absence || one.Absence
 			continue
 		}
