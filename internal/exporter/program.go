@@ -234,6 +234,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		History:        p.recentHistory(root, id),
 		Alerts:         p.alertFinder(root),
 		AlertPath:      p.watchAlertPath(src, settings, id, log.With("component", "watch")),
+		Silences:       p.keepSilences(src, root, settings.Stack, id, log.With("component", "silences")),
 		API:            api,
 		Sites:          others,
 		SharedLogin:    sharedLogin,

@@ -85,6 +85,8 @@ type Day struct {
 type CoreAlerts struct {
 	All []cluster.Alert
 	Err error // ErrLoading also if Prometheus has the full set, whose alerts a prom.Finder reads
+
+	HasSuppressions bool // a reader has added from Alertmanager which of them are silenced or inhibited
 }
 
 // Read returns the last 24 hours. It keeps the result for a minute, and the alerts and the result of a Prometheus that starts for 10 s. If

@@ -27,10 +27,7 @@ func (s Selection) inOwnAlertmanager(ctx context.Context, p prom.Client, selecto
 		}
 	}
 
-	// The core warns of the effects of a node's absence; in the full set of a pager, the node's alert inhibits them. These warnings name
-	// no node, so only the label "cluster" keeps a silence from hiding those of another cluster.
-	selector.Absence = s.IsWholeNode() && selector.Labels["cluster"] != ""
-	return selector, nil
+	return selector.WithAbsence(), nil
 }
 
 // clustersWithAlerts returns the sorted names of the clusters for which one of Quorate's alerts fires. It returns none if the alerts

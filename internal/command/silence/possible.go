@@ -34,7 +34,7 @@ func (s Selection) ResolveIn(ctx context.Context, p prom.Client, cluster string)
 	}
 	selector.Labels = map[string]string{"cluster": cluster}
 	maps.Copy(selector.Labels, s.Labels)
-	selector.Absence = s.IsWholeNode()
+	selector = selector.WithAbsence()
 	return selector, checkPossible(ctx, p, selector)
 }
 

@@ -1,6 +1,7 @@
 // Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /prometheus, /alerts, /story, /-/healthy, /-/ready,
 // /-/scraped, /-/alert-path, /-/status, /runbooks/, /docs/ and the status page at /. It has the routes, and the limits for connections, logins, time
 // and memory. Package statuspage makes the content of /, /story and /-/status, and package pvepage that of /pve.
+// The only request that changes anything is a POST to /, for a silence. It needs the login, and must come from the page.
 //
 // # A scrape
 //

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/exporter/silences"
 	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/exporter/statuspage"
 	"github.com/quorate/quorate/internal/exporter/webpage"
@@ -39,6 +40,7 @@ type Config struct {
 	API     pve.API             // for tasks and migrations; with nil, only this node's migrations are shown
 
 	AlertPath *alertpath.Watch // nil if the exporter does not watch Prometheus
+	Silences  *silences.Keeper // with nil, the status page has none, and no request changes anything
 
 	Operations func(context.Context) ([]progress.Record, error) // running operations for the status page; may be nil
 
@@ -46,7 +48,7 @@ type Config struct {
 	SharedLogin sites.SharedLogin
 
 	Prometheus string      // URL of the pager's Prometheus, served at PrometheusPath; "" disables that path
-	HasLogin   func() bool // reports whether requests need a login now; required if Prometheus is set
+	HasLogin   func() bool // reports whether requests need a login now; required if Prometheus or Silences is set
 
 	DefaultTimeout time.Duration // for a request that has no timeout header
 	Offset         time.Duration // subtracted from the timeout, because sending the response takes time too
@@ -117,6 +119,8 @@ func New(cfg Config) (*Server, error) {
 		Alerts:        cfg.Alerts,
 		API:           cfg.API,
 		AlertPath:     cfg.AlertPath,
+		Silences:      cfg.Silences,
+		HasLogin:      cfg.HasLogin,
 		Operations:    cfg.Operations,
 		Sites:         cfg.Sites,
 		HasLocalPager: cfg.Prometheus != "",
@@ -134,6 +138,9 @@ func New(cfg Config) (*Server, error) {
 
 	all := http.NewServeMux()
 	all.Handle("/", ignoreBody(mux))
+	if cfg.Silences != nil {
+		all.Handle("POST /{$}", guardWrite(pages.Silence, cfg.HasLogin))
+	}
 	if cfg.Prometheus != "" {
 		proxy, err := newPrometheusProxy(cfg.Prometheus, cfg.HasLogin)
 		if err != nil {

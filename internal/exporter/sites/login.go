@@ -1,6 +1,7 @@
 package sites
 
 import (
+	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"net/http"
@@ -26,9 +27,20 @@ func (l SharedLogin) Wrap(check http.Handler) http.Handler {
 		user, password, _ := r.BasicAuth()
 		got := sha256.Sum256([]byte(password))
 		if user == secure.User && subtle.ConstantTimeCompare(got[:], want[:]) == 1 {
-			r = r.Clone(r.Context())
+			r = r.Clone(context.WithValue(r.Context(), sharedLoginKey{}, true))
 			r.SetBasicAuth(secure.PagerUser, l.Login)
 		}
 		check.ServeHTTP(w, r)
 	})
+}
+
+type sharedLoginKey struct{}
+
+// UserOf returns the name with which the client of a request has logged in, also after Wrap.
+func UserOf(r *http.Request) string {
+	if r.Context().Value(sharedLoginKey{}) != nil {
+		return secure.User
+	}
+	user, _, _ := r.BasicAuth()
+	return user
 }

@@ -20,6 +20,8 @@ type address struct {
 
 	during string    // a key of chartRanges, or "" for the default of the page
 	around time.Time // the middle of the charts; zero if they end now
+
+	form string // workForm, or the fingerprint of the alert to acknowledge; "" for none
 }
 
 // recentDays stands for the last 30 days in the address of the availability.
@@ -52,8 +54,9 @@ func parseAddress(query url.Values, now time.Time) (address, error) {
 		pool:         query.Get("pool"),
 		availability: query.Get("availability"),
 		during:       query.Get("range"),
+		form:         query.Get("silence"),
 	}
-	if max(len(a.guest), len(a.node), len(a.storage), len(a.pool)) > maxNameLength {
+	if max(len(a.guest), len(a.node), len(a.storage), len(a.pool), len(a.form)) > maxNameLength {
 		return a, fmt.Errorf("a name in the address has more than %d characters", maxNameLength)
 	}
 	if a.during != "" && !slices.ContainsFunc(chartRanges(), func(r chartRange) bool { return r.key == a.during }) {
@@ -124,6 +127,12 @@ func (a address) at(t time.Time) address {
 	return a
 }
 
+// withForm returns the same page with the form for a silence, or for "", without one.
+func (a address) withForm(form string) address {
+	a.form = form
+	return a
+}
+
 // String returns the address as a relative URL.
 func (a address) String() string {
 	text := ""
@@ -139,6 +148,7 @@ func (a address) String() string {
 	add("node", a.node)
 	add("availability", a.availability)
 	add("range", a.during)
+	add("silence", a.form)
 	if !a.around.IsZero() {
 		add("at", strconv.FormatInt(a.around.Unix(), 10))
 	}

@@ -8,6 +8,8 @@
 // page. An address in the query selects the page of one guest, node, storage or pool, or that of the availability. These have the same
 // header, and show the judgements of the same view. Charts are drawn here, as SVG; the script only shows the values under the pointer.
 //
+// The forms of the page post to the page itself. Package silences does what they ask for.
+//
 // The package has no background work. A request waits for the goroutines that it starts.
 //
 // # Words

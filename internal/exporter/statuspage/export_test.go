@@ -40,6 +40,15 @@ func (b Browser) Tap(selector, prefix string) {
 	b.b.expect(`!window.left && document.readyState`, "complete")
 }
 
+// Type adds a text to a field, which gets the focus if it does not have it.
+func (b Browser) Type(selector, text string) {
+	b.b.t.Helper()
+	b.b.eval(`document.querySelector(` + quoted(selector) + `).focus()`)
+	b.b.call("Input.insertText", `{"text":`+quoted(text)+`}`)
+}
+
+func (b Browser) DisableScripts() { b.b.call("Emulation.setScriptExecutionDisabled", `{"value":true}`) }
+
 // Touch puts a finger on the middle of an element, and lifts it.
 func (b Browser) Touch(selector string) {
 	b.b.t.Helper()

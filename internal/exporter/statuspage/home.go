@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/silences"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/history"
 )
@@ -47,6 +48,7 @@ type home struct {
 	migrations *migrationReader
 	rules      *history.Refresher[normal.LoadedRules]
 	pager      *history.Refresher[*cluster.AlertState]
+	silences   *history.Refresher[silences.Listing]
 }
 
 // maxPagerAge is how long the last answer of the pager is shown while the next one is slow. It covers one refresh of an open page.
@@ -55,17 +57,18 @@ const maxPagerAge = 20 * time.Second
 func newHome(cfg Config) (home, error) {
 	page, err := template.New("home").Funcs(template.FuncMap{
 		"prose":  prose,
-		"style":  func() template.CSS { return template.CSS(homeStyle + subjectStyle) },
+		"style":  func() template.CSS { return template.CSS(homeStyle + subjectStyle + silencesStyle) },
 		"script": func() template.JS { return template.JS(homeScript + pointerScript) },
-	}).Parse(homeText + migrationsText + subjectText)
+	}).Parse(homeText + migrationsText + subjectText + silencesText)
 	if err != nil {
 		return home{}, err
 	}
 	sum := sha256.Sum256([]byte(homeScript + pointerScript))
-	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
+	policy := "default-src 'none'; connect-src 'self'; form-action 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	h := home{cfg: cfg, page: page, policy: policy, migrations: newMigrationReader(cfg, time.Now), pager: &history.Refresher[*cluster.AlertState]{}}
 	h.rules = &history.Refresher[normal.LoadedRules]{}
+	h.silences = &history.Refresher[silences.Listing]{}
 	return h, nil
 }
 
@@ -76,6 +79,9 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 	}
 
 	return a.String(), func(ctx context.Context) http.Handler {
+		form := a.form
+		a := a.withForm("") // the links of the page lead away from the form
+
 		var day history.Day
 		var historyErr error
 		var running operations
@@ -84,6 +90,7 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 		wg.Go(func() { day, historyErr = h.cfg.History.Read(ctx) })
 		wg.Go(func() { running = h.readOperations(ctx) })
 		compareRules := h.readRuleKeys(ctx)
+		awaitSilences := h.readSilences(ctx)
 		awaitSites := h.cfg.Sites.Read(ctx)
 
 		// A page that refreshes itself scrapes only if the last scrape is not recent.
@@ -99,6 +106,10 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 		name := h.clusterName(ctx, state)
 		others := awaitSites()
 		wg.Wait()
+		silenced, silencesErr := awaitSilences()
+		if silencesErr == nil {
+			day.CoreAlerts = withSuppressions(day.CoreAlerts, silenced)
+		}
 
 		return webpage.Compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			v := newView(state, facts, day, historyErr)
@@ -107,6 +118,7 @@ func (h home) Prepare(query url.Values) (string, func(context.Context) http.Hand
 			}
 			v.show(a, past)
 			v.Monitoring = h.cfg.AlertPath.Answer().Fault
+			v.Silences = newSilencesView(a, form, state, silenced, silencesErr, silencesErr == nil && h.cfg.HasLogin())
 			v.Cluster = name
 			v.Sites = others
 			v.Version = h.cfg.Version

@@ -350,13 +350,13 @@ function restartAfterSleep() {
 
 document.addEventListener("visibilitychange", restart);
 document.addEventListener("click", event => {
-  const target = event.target.closest("th, .more, summary, a[data-column], header button");
+  const target = event.target.closest("th, .more, summary, a[data-column], header li button");
   if (!target || event.target.closest("a.name")) return;
   if (target.matches("a")) { // of the diagram: the browser opens its tab
     Object.assign(choiceOf(target.hash.slice(1)), {filters: new Map([[target.dataset.column, target.textContent]]), isOfLink: true});
     return;
   }
-  if (target.matches("header button")) {
+  if (target.matches("header li button")) {
     const id = target.parentNode.dataset.fold;
     folds.set(id, !folds.get(id));
     return draw();
@@ -376,6 +376,7 @@ document.addEventListener("click", event => {
   draw();
 });
 document.addEventListener("input", ({target}) => {
+  if (target.closest("#silence-form")) return;
   if (target.matches("select")) {
     const choice = choiceOf(target.closest(".list").id);
     choice.filters.set(target.name, target.value);

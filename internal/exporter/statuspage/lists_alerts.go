@@ -70,7 +70,7 @@ func (t *table) addCoreAlerts(core history.CoreAlerts, now time.Time) {
 		t.Unknown = true
 	case len(core.All) == 0:
 		t.Note = "No alert fires."
-	default:
+	case !core.HasSuppressions:
 		t.Note = "Only Alertmanager shows whether an alert is silenced or inhibited."
 	}
 	t.addAlerts(core.All, now)

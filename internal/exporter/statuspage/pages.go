@@ -2,12 +2,14 @@ package statuspage
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
+	"github.com/quorate/quorate/internal/exporter/silences"
 	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/exporter/webpage"
 	"github.com/quorate/quorate/internal/history"
@@ -24,6 +26,8 @@ type Config struct {
 	API     pve.API         // for tasks and migrations; with nil, only this node's migrations are shown
 
 	AlertPath *alertpath.Watch // nil if the exporter does not watch Prometheus
+	Silences  *silences.Keeper // with nil, the page shows none
+	HasLogin  func() bool      // reports whether requests need a login now; required if Silences is set
 
 	Operations func(context.Context) ([]progress.Record, error) // reads the running operations; may be nil
 
@@ -40,6 +44,8 @@ type Pages struct {
 	Status webpage.Page // JSON for `quorate status`; it has user names and error texts, so serve it only to this machine
 	Story  webpage.Page // JSON for the relay
 
+	Silence http.Handler // for the forms of Home; check the login and the origin before it
+
 	Summary webpage.Page // JSON for the other exporters of this machine
 }
 
@@ -49,7 +55,7 @@ func New(cfg Config) (Pages, error) {
 	if err != nil {
 		return Pages{}, err
 	}
-	return Pages{Home: h, Status: &statusPage{home: h}, Story: &storyPage{cfg: cfg}, Summary: summaryPage{h}}, nil
+	return Pages{Home: h, Status: &statusPage{home: h}, Story: &storyPage{cfg: cfg}, Silence: http.HandlerFunc(h.serveSilence), Summary: summaryPage{h}}, nil
 }
 
 // readState scrapes all collectors, and adds what the pager reports.

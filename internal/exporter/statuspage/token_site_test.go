@@ -47,6 +47,9 @@ type site struct {
 	t      *testing.T
 	config pve.Config
 
+	configure func(*server.Config) // runs before the server starts; may be nil
+
+	server *server.Server
 	pages  http.Handler
 	stop   func()
 	saved  atomic.Pointer[[]byte] // the content of the state directory
@@ -189,12 +192,16 @@ func (s *site) startExporter() {
 	s.must(err)
 
 	noPrometheus := prom.Local(&http.Transport{DialContext: refuse})
-	pages, err := server.New(server.Config{
+	config := server.Config{
 		Scraper: scraper, API: cluster, History: &history.Recent{Pager: noPrometheus},
 		DefaultTimeout: 10 * time.Second, MaxRequests: 1, Log: log,
-	})
+	}
+	if s.configure != nil {
+		s.configure(&config)
+	}
+	s.server, err = server.New(config)
 	s.must(err)
-	s.pages = pages.Handler()
+	s.pages = s.server.Handler()
 
 	ctx, cancel := context.WithCancelCause(context.Background())
 	stopped := sources.Start(ctx, cancel)

@@ -25,6 +25,7 @@ type view struct {
 	At            time.Time
 	Version       string
 	Monitoring    *alertpath.Fault // why no alert can get out, or nil
+	Silences      *silencesView    // nil without an Alertmanager
 	Operations    operations
 	Migrations    migrations
 	Problems      []cluster.Problem

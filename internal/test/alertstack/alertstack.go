@@ -4,7 +4,9 @@ package alertstack
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
+	"mime/quotedprintable"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -107,10 +109,14 @@ func (s *Stack) routes(o Options) string {
 }
 
 func (s *Stack) receive(m mailserver.Mail) error {
-	subject, body, err := m.Text()
+	subject, encoded, err := m.Text()
+	if err != nil {
+		return err
+	}
+	body, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(encoded))) // Alertmanager sends one part, with its headers
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mails = append(s.mails, Mail{subject, body})
+	s.mails = append(s.mails, Mail{subject, string(body)})
 	return err
 }
 
