@@ -45,11 +45,15 @@ func otherClocks(r *Reader, self string) Fact[time.Duration] {
 	}
 }
 
-// ClockError returns how far the clock of this node is from the others. That is unknown with fewer than three nodes.
+// ClockError returns how far the clock of this node is from the others. Of two online nodes, both have their difference, because nothing
+// shows which one is wrong.
 func (l *Local) ClockError() (_ time.Duration, isKnown bool) {
 	var ahead []time.Duration
 	for _, one := range l.clocks.Recent() {
 		ahead = append(ahead, one)
+	}
+	if len(ahead) == 1 && len(l.onlineNodes()) == 2 {
+		return ahead[0].Abs(), true
 	}
 	return UsualOffset(ahead).Abs(), len(ahead) >= 2
 }

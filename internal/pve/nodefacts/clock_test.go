@@ -26,3 +26,20 @@ func TestOnlyTheNodeWithTheWrongClockIsBlamed(t *testing.T) {
 		want(t, "the clock of "+n.Name, fmt.Sprint(off.Round(time.Minute), isKnown), fmt.Sprint(skews[n.Name].Abs(), true))
 	}
 }
+
+// Nothing shows which of two clocks is wrong. Of three, one answer is too few.
+func TestTwoNodesBothReportThatTheirClocksDiffer(t *testing.T) {
+	s := newSite(t, pvesim.Options{})
+	s.sim.SetClockSkew(2, -10*time.Minute)
+	two := []nodefacts.Node{{Name: "pve1", Online: true}, {Name: "pve2", Online: true}}
+
+	local := nodefacts.NewLocal(s.api, "pve1", func() bool { return true }, s.sim.Now, slog.New(slog.DiscardHandler))
+	local.Services(two)
+	local.Round(t.Context())
+	off, isKnown := local.ClockError()
+	want(t, "with two nodes", fmt.Sprint(off.Round(time.Minute), isKnown), "10m0s true")
+
+	local.Services(append(two, nodefacts.Node{Name: "pve3", Online: true}))
+	_, isKnown = local.ClockError()
+	want(t, "before the third is read", fmt.Sprint(isKnown), "false")
+}
