@@ -103,8 +103,8 @@ func (t *Tracker) addGuests(f *TrackerResult, r Reading) {
 	}
 }
 
-// awaitsBoot returns the value of cluster.LastSeen.AwaitsBoot. Only an exporter with a token has the tasks of an absent node. For others,
-// a stop shortly before the shutdown is a part of it.
+// awaitsBoot returns the value of cluster.LastSeen.AwaitsBoot. Without the tasks of the absent node, a stop shortly before the shutdown
+// is a part of it.
 func (t *Tracker) awaitsBoot(id pve.GuestID, g guest, r Reading) bool {
 	d, isAbsent := t.memory.Absent[g.Node]
 	startsAtBoot := g.Own.OnBoot || r.OnBootOfOffline[id]
@@ -113,7 +113,7 @@ func (t *Tracker) awaitsBoot(id pve.GuestID, g guest, r Reading) bool {
 		return false
 	case g.Ran:
 		return true
-	case g.Own.Wish == wishStop && g.Own.Since.Before(r.Nodes[g.Node].Signs.StopAllBegan):
+	case g.Own.Wish == wishStop && g.Own.Since.Before(r.Nodes[g.Node].Signs.StopAllBegan), t.wasStoppedBeforeSpare(id, g.Node):
 		return false
 	}
 	return !d.At.IsZero() && d.At.Sub(g.Stopped).Abs() <= cluster.GuestShutdownTime

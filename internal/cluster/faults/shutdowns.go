@@ -2,6 +2,7 @@ package faults
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -9,12 +10,40 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// NeedsShutdownSigns reports whether the next Reading should have ShutdownSigns: this node has quorum, corosync has not shown how another
-// node has left, and the tasks have not been asked yet.
+// NeedsShutdownSigns reports whether the next Reading should have ShutdownSigns: this node has quorum, an absent node is a spare or
+// corosync has not shown how it has left, and the tasks have not been asked yet.
 func (t *Tracker) NeedsShutdownSigns() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.unexplainedAbsences()) > 0
+	return len(t.unexplainedAbsences()) > 0 || t.ring.Quorate && len(t.unreadSpares()) > 0
+}
+
+func (t *Tracker) unreadSpares() (nodes []string) {
+	for node := range t.memory.Absent {
+		if _, isRead := t.spareSigns[node]; !isRead && t.settings.IsSpare(node) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// noteSpareSigns keeps the signs of the absent spares. They show which guests a person had stopped before the shutdown.
+func (t *Tracker) noteSpareSigns(r Reading) {
+	t.settings = r.State.Normal
+	maps.DeleteFunc(t.spareSigns, func(node string, _ pve.ShutdownSigns) bool { return isMember(t.ring, node) })
+	if r.ShutdownSigns == nil {
+		return
+	}
+	for _, node := range t.unreadSpares() {
+		t.spareSigns[node] = r.ShutdownSigns[node]
+	}
+}
+
+// wasStoppedBeforeSpare reports whether the last task that has stopped a guest was before the shutdown of its spare node.
+func (t *Tracker) wasStoppedBeforeSpare(id pve.GuestID, node string) bool {
+	signs := t.spareSigns[node]
+	stop, exists := signs.Stops[id]
+	return exists && stop.Before(signs.StopAllBegan)
 }
 
 func (t *Tracker) unexplainedAbsences() (nodes []string) {

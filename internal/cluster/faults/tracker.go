@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/corosync"
@@ -34,7 +35,9 @@ type Tracker struct {
 	// leftByTasks has what the tasks show about absent nodes whose departure corosync has not shown. It is not saved, because a node can
 	// come back and fail while the exporter is down.
 	leftByTasks map[string]Departure
-	excuses     map[pve.GuestID]Reason // of the last reading; see Decisions
+	spareSigns  map[string]pve.ShutdownSigns // of each absent spare node, once they are read
+	settings    normal.Settings              // of the last reading
+	excuses     map[pve.GuestID]Reason       // of the last reading; see Decisions
 
 	remoteReadAt map[string]time.Time // ownReadAt of each node, in a remote exporter
 	onlineAt     map[string]time.Time // when a remote exporter last read each node as online
@@ -66,6 +69,7 @@ func New(saved []byte, now time.Time) (*Tracker, error) {
 	t.continuity = map[string]cluster.Continuity{}
 	t.parts = newPartWatch()
 	t.leftByTasks = map[string]Departure{}
+	t.spareSigns = map[string]pve.ShutdownSigns{}
 	t.excuses = map[pve.GuestID]Reason{}
 	t.remoteReadAt = map[string]time.Time{}
 	t.onlineAt = map[string]time.Time{}
@@ -156,6 +160,7 @@ func (t *Tracker) Observe(r Reading) TrackerResult {
 		t.readDepartures(r)
 	} else {
 		t.explainAbsences(r)
+		t.noteSpareSigns(r)
 	}
 	t.noteSilence(r)
 	t.observeGuests(r)

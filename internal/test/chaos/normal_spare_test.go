@@ -22,7 +22,7 @@ func TestASpareExcusesNoGuestThatShouldRun(t *testing.T) {
 		"it has Start at boot":    {onBoot: true, ways: []way{tokenWay, packageWay}, isReported: true},
 		"it lacks Start at boot":  {ways: []way{tokenWay, packageWay}},
 		"it has an exception":     {onBoot: true, more: "alerts: {GuestDown: {except: {nodes: [NODE]}}}", ways: []way{tokenWay, packageWay}},
-		"a person has stopped it": {onBoot: true, isStoppedFirst: true, ways: []way{tokenWay}},
+		"a person has stopped it": {onBoot: true, isStoppedFirst: true, ways: []way{tokenWay, packageWay}},
 	} {
 		for _, w := range c.ways {
 			t.Run(name+" "+string(w), func(t *testing.T) {
