@@ -12,8 +12,8 @@
 # - "by (cluster, ...)", which makes one alert of the reports of several exporters, and the times in [brackets], which bridge gaps.
 #
 # Load either this file or the full set of rules, not both. Upgrade the exporters before this file.
-# Without data, an alert that fires goes on for the longest time in its [brackets], or about 2 minutes. ALERTS in a rule means that
-# such an old value starts no alert. "Resolved" proves no repair while ClusterQuorumLost or an alert of quorate-core-missing-data fires.
+# Without data, an alert that fires goes on for the longest time in its [brackets], or about 2 minutes. With ALERTS in a rule, such an old
+# value can at most complete a wait. "Resolved" proves no repair while ClusterQuorumLost or an alert of quorate-core-missing-data fires.
 #
 # How to read the rules: https://github.com/quorate/quorate/blob/main/docs/dev/alerts.md#the-core
 # The metrics: https://github.com/quorate/quorate/blob/main/docs/reference/metrics.md
@@ -441,7 +441,7 @@ groups:
             Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name }} ({{ . }}){{ end }} on {{ $labels.node }}
             {{ if eq $labels.reason "frozen" }}cannot write: its file systems were frozen and not thawed.
             First step: On {{ $labels.node }}, run `qm guest cmd {{ $labels.id | reReplaceAll "qemu/" "" }} fsfreeze-thaw`.
-            {{- else if eq $labels.reason "lock" }}should run, but a lock has kept it from that for far longer than usual.
+            {{- else if eq $labels.reason "lock" }}has a lock, and has not worked for far longer than usual.
             First step: Read the log of its running task in the web interface, and check the storage of that task.
             {{- else if eq $labels.reason "asleep" }}should run, but has gone to sleep.
             First step: Resume it in the web interface, and turn off sleep in its operating system.

@@ -76,7 +76,7 @@ groups:
           severity: critical
           subject: guests
         annotations:
-          description: '{{ if eq $labels.reason "frozen" }}Its file systems were frozen and not thawed. {{- else if eq $labels.reason "lock" }}A lock has kept it from running for far longer than usual. {{- else if eq $labels.reason "asleep" }}It should run, and has gone to sleep. {{- else }}It neither uses its disks nor sends, and its agent no longer answers.{{ end }}'
+          description: '{{ if eq $labels.reason "frozen" }}Its file systems were frozen and not thawed. {{- else if eq $labels.reason "lock" }}It has a lock, and has not worked for far longer than usual. {{- else if eq $labels.reason "asleep" }}It should run, and has gone to sleep. {{- else }}It neither uses its disks nor sends, and its agent no longer answers.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStuck.md
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ $labels.node }} is stuck{{ with $labels.cluster }} ({{ . }}){{ end }}
 

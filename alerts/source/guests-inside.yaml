@@ -46,6 +46,6 @@ groups:
         end: guest $guest($labels) is no longer stuck on {{ $labels.node }}
         description: >-
           {{ if eq $labels.reason "frozen" }}Its file systems were frozen and not thawed.
-          {{- else if eq $labels.reason "lock" }}A lock has kept it from running for far longer than usual.
+          {{- else if eq $labels.reason "lock" }}It has a lock, and has not worked for far longer than usual.
           {{- else if eq $labels.reason "asleep" }}It should run, and has gone to sleep.
           {{- else }}It neither uses its disks nor sends, and its agent no longer answers.{{ end }}

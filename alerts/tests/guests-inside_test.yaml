@@ -63,7 +63,7 @@ tests:
           - exp_labels: {cluster: a, node: pve1, id: qemu/102, name: db, reason: lock, severity: critical, subject: guests}
             exp_annotations:
               summary: 'Guest vm:102 (db) on pve1 is stuck (a)'
-              description: 'A lock has kept it from running for far longer than usual.'
+              description: 'It has a lock, and has not worked for far longer than usual.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStuck.md
           - exp_labels: {cluster: a, node: pve1, id: qemu/103, name: db, reason: asleep, severity: critical, subject: guests}
             exp_annotations:

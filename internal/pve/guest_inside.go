@@ -79,7 +79,7 @@ type StuckReason string
 const (
 	StuckHanging StuckReason = "hang"   // its counters stand still, and its agent no longer answers
 	StuckFrozen  StuckReason = "frozen" // its file systems were not thawed
-	StuckLocked  StuckReason = "lock"   // a lock has kept it off or paused for far longer than usual
+	StuckLocked  StuckReason = "lock"   // under a lock, it is off, is paused or writes nothing for far longer than usual
 	StuckAsleep  StuckReason = "asleep" // it must run, and has suspended itself
 )
 

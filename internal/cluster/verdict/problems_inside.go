@@ -65,7 +65,7 @@ func stuckProblems(s cluster.State) (all []cluster.Problem) {
 			p.Text = fmt.Sprintf("the file systems of %s were frozen and not thawed", g)
 			p.Next = fmt.Sprintf("it cannot write until you run `qm guest cmd %d fsfreeze-thaw` on %s", g.VMID, g.Node)
 		case pve.StuckLocked:
-			p.Text = fmt.Sprintf("the lock %q has kept %s from running for far longer than usual", g.Lock, g)
+			p.Text = fmt.Sprintf("%s has the lock %q, and has not worked for far longer than usual", g, g.Lock)
 			p.Next = "look at the log of its task on " + g.Node
 		case pve.StuckAsleep:
 			p.Text = fmt.Sprintf("%s should run, and has gone to sleep", g)

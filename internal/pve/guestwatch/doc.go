@@ -19,5 +19,7 @@
 // has answered no longer does. Its balloon driver then tells a kernel that runs from one that does not. Without that driver, the VM must
 // not be one that is often idle, or must keep a CPU busy, as a kernel does after a panic.
 //
+// Under a lock, the witness is its past: a VM that always writes has stopped writing since it got the lock.
+//
 // A VM is frozen if its agent says so twice, or if it has not written since a backup whose log shows a failed thaw.
 package guestwatch

@@ -138,9 +138,9 @@ func (v *vm) judgeFailedThaw(mayAsk bool) {
 	}
 }
 
-// noteWrite ends a freeze of which the agent is no witness. With swap or ZFS, a frozen VM can write too.
+// noteWrite ends a stall, and a freeze of which the agent is no witness. With swap or ZFS, a frozen VM can write too.
 func (v *vm) noteWrite(now time.Time) {
-	if v.Stuck == pve.StuckFrozen && v.FrozenSince == 0 {
+	if v.Stuck == pve.StuckLocked || v.Stuck == pve.StuckFrozen && v.FrozenSince == 0 {
 		v.Stuck = ""
 	}
 	v.Thaw.FoundAt = 0

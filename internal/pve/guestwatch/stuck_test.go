@@ -191,6 +191,67 @@ func TestEachLockHasALimitOfTime(t *testing.T) {
 	}
 }
 
+// The target of a backup in the mode snapshot stalls, or the VM hangs under a lock that was left over.
+func TestARunningVMThatStopsWritingUnderALockIsStuck(t *testing.T) {
+	for name, end := range map[string]func(*site){
+		"it writes again":     func(s *site) { s.SetInside(100, pvesim.Working) },
+		"the lock is removed": func(s *site) { s.SetLock(100, "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, pvesim.Options{})
+			s.play(32 * time.Minute)
+			s.SetLock(100, "backup")
+			s.play(time.Minute)
+			asked := s.requests("/agent/")
+
+			s.SetInside(100, pvesim.Hanging)
+			s.play(14 * time.Minute)
+			want(t, "before the limit", s.stuck(), "")
+			s.play(2 * time.Minute)
+			want(t, "after the limit", s.stuck(), pve.StuckLocked)
+			s.restart()
+			s.scrape()
+			want(t, "after a restart of the exporter", s.stuck(), pve.StuckLocked)
+			want(t, "requests to its agent", s.requests("/agent/"), asked)
+
+			end(s)
+			s.scrape()
+			want(t, "at the end", s.stuck(), "")
+		})
+	}
+}
+
+func TestAVMThatIsIdleUnderALockIsNotStuck(t *testing.T) {
+	for name, story := range map[string]func(*site){
+		"it has only written in its boot": func(s *site) {
+			s.SetLock(100, "backup")
+			s.play(5 * time.Minute)
+		},
+		"it has been idle before": func(s *site) {
+			s.SetInside(100, pvesim.Idle)
+			s.play(5 * time.Minute)
+			s.SetInside(100, pvesim.Working)
+			s.play(32 * time.Minute)
+			s.SetLock(100, "backup")
+		},
+		"it was idle when it got the lock": func(s *site) {
+			s.play(32 * time.Minute)
+			s.SetInside(100, pvesim.Idle)
+			s.play(5 * time.Minute)
+			s.SetLock(100, "backup")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, pvesim.Options{})
+			s.SetAgentRunning(100, false)
+			story(s)
+			s.SetInside(100, pvesim.Idle)
+			s.play(20 * time.Minute)
+			want(t, "it was stuck", s.wasStuck, false)
+		})
+	}
+}
+
 func TestABackupMayKeepAGuestFromRunningThreeTimesAsLongAsUsual(t *testing.T) {
 	s := newSite(t, pvesim.Options{})
 	backUp := func(d time.Duration) pve.StuckReason {

@@ -13,6 +13,9 @@ const (
 	hangDelay = 5 * time.Minute
 	// freezeDelay is longer than the freeze of a replication, which sets no lock.
 	freezeDelay = time.Minute
+	// A VM that has written without a pause for steadyTime may write nothing for stallDelay while it has a lock.
+	steadyTime = 30 * time.Minute
+	stallDelay = 15 * time.Minute
 	// idleMemory is how long a VM counts as idle after a pause.
 	idleMemory = 24 * time.Hour
 	// reportDelay is how much later than the agent pvestatd can show the same moment.
@@ -35,6 +38,9 @@ type vm struct {
 	Listing     listing         `json:"listing,omitzero"`
 	Thaw        failedThaw      `json:"thaw,omitzero"`
 
+	firstSeenAt time.Duration // of this exporter
+	pausedAt    time.Duration // when its writes last stood still, unless that was a stall
+	mayStall    bool          // it had a lock, and wrote steadily, when its writes last moved
 	askedAt     time.Duration // 0 if it was never asked
 	silentSince time.Duration // 0 unless the last request was not answered
 	balloon     int64         // the last update of the balloon driver, as read in this silence
@@ -77,6 +83,9 @@ func (v *vm) follow(g Guest, now time.Time) {
 		return
 	}
 	v.Uptime = g.Uptime
+	if v.firstSeenAt == 0 {
+		v.firstSeenAt = v.Uptime
+	}
 
 	if isFirst || g.Status != pve.StatusRunning { // a paused VM has no reason to move
 		v.Writes.restart(g.Written, v.Uptime)
@@ -203,10 +212,35 @@ func (v *vm) noteSilence(balloon int64, now time.Time) (excuse string) {
 	return excuse
 }
 
+// judgeStall limits the excuse of a lock, under which the agent is not asked. The writes of a VM wait for the target of its backup.
+func (v *vm) judgeStall(isLocked bool) {
+	if !isLocked {
+		v.mayStall = false
+		if v.Stuck == pve.StuckLocked {
+			v.Stuck = ""
+		}
+	}
+
+	switch {
+	case !v.Writes.standsStill(v.Uptime):
+		hasPaused := v.pausedAt > 0 && v.Uptime-v.pausedAt < idleMemory
+		v.mayStall = isLocked && !hasPaused && v.Uptime-v.firstSeenAt >= steadyTime
+	case v.Stuck != "":
+	case v.mayStall && v.Uptime-v.Writes.MovedAt >= stallDelay:
+		v.Stuck = pve.StuckLocked
+		v.pausedAt = 0 // one stall does not excuse the next
+	default:
+		v.pausedAt = v.Uptime
+	}
+}
+
 // stuck describes a VM whose Stuck is set.
 func (v *vm) stuck() pve.StuckGuest {
 	since := v.Traffic.MovedAt
-	if v.Stuck == pve.StuckFrozen {
+	switch v.Stuck {
+	case pve.StuckLocked:
+		since = v.Writes.MovedAt
+	case pve.StuckFrozen:
 		since = v.Uptime
 		for _, at := range []time.Duration{v.FrozenSince, v.Thaw.FoundAt} {
 			if at > 0 {

@@ -182,6 +182,7 @@ func (w *Watch) follow(known *guest, g Guest, n Node, now time.Time) {
 		known.VM.FrozenSince = 0 // no answer will end that freeze, so a write must
 	}
 	known.VM.follow(g, now)
+	known.VM.judgeStall(g.Lock.IsSet())
 	w.nodes[g.Node].findFailedThaw(known.VM, g, n, now)
 	known.VM.judgeFailedThaw(w.mayAsk(g) == "" && !g.Lock.IsSet())
 }
