@@ -86,6 +86,23 @@ func (s *Stack) loginAdvice() string {
 		s.alertmanager.address, s.loginSetting())
 }
 
+// openAlertmanagerAdvice returns a note if other machines can write to the user's Alertmanager. Its port stays open, because they may need it.
+func (s *Stack) openAlertmanagerAdvice() []engine.Change {
+	svc := s.alertmanager
+	host, port, _ := net.SplitHostPort(svc.address)
+	isLocal := !svc.listensOnAll() && (host == "localhost" || net.ParseIP(host).IsLoopback())
+	if svc.unit == "" || isLocal || svc.flag("web.config.file") != "" {
+		return nil
+	}
+
+	where := "the arguments of " + svc.unit
+	if svc.binary == svc.debianBinary() {
+		where = "ARGS in " + svc.argsFile()
+	}
+	return []engine.Change{machine.Note(svc.unit, "each machine that reaches port "+port+" can read and silence the alerts, because your Alertmanager "+
+		"has no login. Unless another machine needs it, set --web.listen-address=127.0.0.1:"+port+" in "+where+", and restart it")}
+}
+
 // planLogin returns the changes that write the two files. Alertmanager needs the hash at its first start. The password needs the group of
 // Prometheus, which its package creates. A run that is killed between them loses the password, and the next one makes a new pair.
 func (s *Stack) planLogin() (hash, password []engine.Change, err error) {

@@ -218,3 +218,25 @@ func TestGrafanaGetsThePasswordOfAlertmanagerFromAFileOfRoot(t *testing.T) {
 		t.Error("the removal left Grafana's copy of the password")
 	}
 }
+
+func TestAnAlertmanagerThatOtherMachinesCanWriteToIsNamed(t *testing.T) {
+	for host, isOpen := range map[string]bool{"": true, "0.0.0.0": true, "127.0.0.1": false} {
+		d := newDebian(t)
+		d.installTheirs(prometheus, theirPrometheus)
+		d.installTheirs(alertmanager, theirAlertmanager)
+		restartWith := func(old, host string) {
+			d.edit("/etc/default/"+alertmanager, "web.listen-address="+old+":", "web.listen-address="+host+":")
+			must(d.Run(t.Context(), "systemctl", "restart", alertmanager))
+		}
+		restartWith("127.0.0.1", host)
+
+		run := d.cluster("pve", 9921, topic)
+		if plan := d.connect(run); strings.Contains(plan, "can read and silence the alerts") != isOpen {
+			t.Errorf("on the address %q:\n%s", host, plan)
+		} else if isOpen {
+			wantText(t, plan, "set --web.listen-address="+d.address(alertmanager)+" in ARGS in /etc/default/"+alertmanager)
+			restartWith(host, "127.0.0.1")
+			wantNoText(t, d.connect(run), "can read and silence the alerts")
+		}
+	}
+}

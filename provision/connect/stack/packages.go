@@ -129,6 +129,7 @@ func (s *Stack) planPrograms(ctx context.Context) ([]engine.Change, error) {
 		changes = append(changes, machine.Note(s.alertmanager.unit, "each user of this machine can silence alerts: Alertmanager gets no login, because "+
 			s.prometheus.config+" has none for it. For a login, answer no, "+s.loginAdvice()+", and run this command again"))
 	}
+	changes = append(changes, s.openAlertmanagerAdvice()...)
 	if missing != nil {
 		text := "install Debian's " + strings.Join(missing, " and ")
 		install := machine.Change("packages", text, func(ctx context.Context) error { return s.install(ctx, missing) })
