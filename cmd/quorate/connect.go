@@ -42,7 +42,7 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 		"sets up Prometheus and Alertmanager, and sends a test message. Shows the changes first and asks. "+
 		"Run it as root, and again after an upgrade or for a new node.")
 	f := &connectFlags{}
-	c.Arg("node", "Log in to this node over SSH as root. A later run needs none.").StringVar(&f.Node)
+	c.Arg("node", "Log in to this node over SSH as root. A later run needs none, and is then for all clusters.").StringVar(&f.Node)
 	c.Flag("notify", "Send the alerts to this address, such as ntfy://ntfy.sh/TOPIC. Mail, ntfy, Slack, Telegram and Discord work. "+
 		"Repeat the flag for more addresses. Later runs keep them.").PlaceHolder("URL").StringsVar(&f.Notify)
 	c.Flag("heartbeat", "Request this URL once a minute, so that a service outside notices if this machine fails. Later runs keep it; none removes it.").
@@ -52,7 +52,7 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 	c.Flag("replace-rules", "Replace core.yaml even if you have edited it. A copy is kept.").BoolVar(&f.ReplaceRules)
 	c.Flag("edit-managed-files", "Edit prometheus.yml and alertmanager.yml even if they say that a tool such as Ansible writes them. Later runs keep it.").
 		BoolVar(&f.EditManagedFiles)
-	c.Flag("name", "Give the instance and the label cluster this name (default: the name of the cluster; the first instance is pve).").
+	c.Flag("name", "Run only for the cluster or instance with this name. A new cluster gets it as its instance and as the label cluster (default: its own name; the first instance is pve).").
 		PlaceHolder("NAME").StringVar(&f.Name)
 	c.Flag("page-address", "Link to the status page with this host name or IP address (default: the address from which this machine reaches the cluster). Later runs keep it.").
 		PlaceHolder("HOST").StringVar(&f.PageAddress)
@@ -62,6 +62,8 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 	c.Flag("token-file", "Use no SSH, and read the API token USER@REALM!NAME=SECRET from this file.").PlaceHolder("FILE").StringVar(&f.tokenFile)
 	c.Flag("fingerprint", "With a token: accept the node's certificate with this SHA-256 fingerprint without asking.").
 		PlaceHolder("SHA256").StringVar(&f.Fingerprint)
+	c.Flag("ca-file", "Trust the CA in this file for the certificates of the nodes, so that they can be renewed. Later runs keep it.").
+		PlaceHolder("FILE").StringVar(&f.CAFile)
 	c.Flag("ask-pbs-token", "Check the backups on Proxmox Backup Server: show the commands that create a token there, and ask for it. Later runs keep it.").
 		BoolVar(&f.askPBSToken)
 	c.Flag("pbs-token-file", "Read that token from this file. For several servers, each line has a server and its USER@REALM!NAME=SECRET.").
@@ -84,7 +86,7 @@ func newConnectCommand(app *kingpin.Application, log *promslog.Config) subcomman
 
 func (f *connectFlags) check() error {
 	hasToken := f.askToken || f.tokenFile != ""
-	hasSettings := len(f.Notify) > 0 || f.Heartbeat != "" || f.PageAddress != "" || f.Prometheus != "" || f.EditManagedFiles
+	hasSettings := len(f.Notify) > 0 || f.Heartbeat != "" || f.PageAddress != "" || f.Prometheus != "" || f.EditManagedFiles || f.CAFile != ""
 	switch {
 	case f.askToken && f.tokenFile != "":
 		return errors.New("use either --ask-token or --token-file")
@@ -139,6 +141,9 @@ func (f *connectFlags) run(stdout, stderr io.Writer, log *promslog.Config) (int,
 	}
 	if !*f.yes {
 		r.Confirm = terminal.Confirm
+	}
+	if !*f.yes && ui.IsTerminal(terminal.In) {
+		r.Ask = terminal.Ask
 	}
 	if f.askToken || f.tokenFile != "" {
 		r.ReadToken = func(ctx context.Context) (string, error) { return f.readToken(ctx, terminal) }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -130,14 +129,8 @@ func TestTheAdviceForSeveralClustersWorks(t *testing.T) {
 	advice.Follow(t, "choose a new one with --name", connect, func(advice.Reason) { r.Name = "twin" })
 
 	r.Request = w.newRun("").Request
-	advice.Follow(t, "or an instance of this machine with --name", connect, func(reason advice.Reason) { r.Name = reason.Value("--name:") })
-
-	must(t, os.WriteFile(w.program, []byte("a new program"), 0o755))
-	advice.Follow(t, "was set up by another version", w.noteOf(r, "another version"), func(reason advice.Reason) {
-		other := w.newRun("")
-		other.Name = reason.Value("--name")
-		must(t, w.attempt(other, (*Run).Connect)())
-	})
+	r.CAFile = w.Path("/etc/quorate/pve/ca.pem")
+	advice.Follow(t, "or a cluster of this machine with --name", connect, func(reason advice.Reason) { r.Name = reason.Value("--name:") })
 
 	r.Request = w.newRun(hostOf(w.addCluster(pvesim.Options{Nodes: 2, ClusterName: "site.b"}).Node(1).Addr())).Request
 	advice.Follow(t, "cannot be the name of a unit", connect, func(advice.Reason) { r.Name = "site-b" })

@@ -31,29 +31,24 @@ type target struct {
 	wantToken  string // ID=SECRET; "" if the run creates the token
 	wantFlags  flagsFile
 	api        apiSettings
-	page       page
+	shared     installation
 	watched    alertpath.Stack
 	program    []byte
 	programSum [sha256.Size]byte
 
+	hasPassword   bool // its file exists, and stays as the user has saved it
 	backupServers backupServers
 }
 
-func (r *Run) connect(ctx context.Context) error {
-	if err := r.checkAddresses(ctx); err != nil {
-		return err
-	}
-	if err := checkPageAddress(r.PageAddress); err != nil {
-		return err
-	}
-
+// connectOne sets up one cluster.
+func (r *Run) connectOne(ctx context.Context) error {
 	t, monitoring, err := r.prepare(ctx)
 	if err != nil {
 		return err
 	}
 
-	own := []engine.Step{r.recordStep(t), r.tokenStep(t), r.programStep(t), r.exporterStep(t)}
-	steps := inOrder(slices.Concat(own, monitoring.Steps(), []engine.Step{r.otherWatchesStep(t)}))
+	own := []engine.Step{r.recordStep(t), r.tokenStep(t), r.programStep(t), r.exporterStep(t), r.othersStep(t)}
+	steps := inOrder(append(own, monitoring.Steps()...))
 	plan, err := r.confirm(ctx, t.wantRecord.Cluster, steps)
 	if err != nil {
 		return err
@@ -87,6 +82,11 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		}
 	}
 
+	isKnown := slices.ContainsFunc(all, func(i instance) bool { return i.isCalled(r.Name) })
+	if r.Name != "" && !isKnown && !validName.MatchString(r.Name) {
+		return nil, nil, usage("--name: use at most 23 letters, digits, - and _")
+	}
+
 	t := &target{}
 	if err := r.reach(ctx, t, all); err != nil {
 		return nil, nil, err
@@ -100,13 +100,13 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 	if t.wantRecord, err = r.newRecord(ctx, t); err != nil {
 		return nil, nil, err
 	}
-	if t.api, err = findURLs(ctx, urlFinder{cluster: t.cluster, node: t.wantRecord.Node}, t.instance, t.nodeAt); err != nil {
+	if t.api, err = r.findAPI(ctx, t); err != nil {
 		return nil, nil, err
 	}
 	if t.backupServers, err = r.findBackupServers(ctx, t); err != nil {
 		return nil, nil, err
 	}
-	if t.page, err = r.newPage(ctx, t); err != nil {
+	if err := r.choosePage(ctx, t, all); err != nil {
 		return nil, nil, err
 	}
 	if t.program, err = os.ReadFile(r.Program); err != nil {
@@ -117,9 +117,10 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 	monitoring, err := stack.Open(ctx, r.Machine, stack.Settings{
 		Cluster:          t.wantRecord.Cluster,
 		Port:             t.wantRecord.Port,
-		PageURL:          t.page.url,
-		CA:               t.page.CA,
-		Password:         t.page.Password,
+		PageURL:          t.site().PageURL,
+		CA:               []byte(t.site().CA),
+		Password:         t.site().page.Password,
+		UpgradedPorts:    t.upgradedPorts(),
 		AlertsFiles:      t.alertsFiles(),
 		Notify:           r.Notify,
 		Heartbeat:        r.Heartbeat,
@@ -137,7 +138,7 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		return nil, nil, err
 	}
 	t.wantFlags = t.flags.withBlock(t.flagsBlock(monitoring.PrometheusURL()))
-	return t, monitoring, nil
+	return t, monitoring, r.chooseSMART(ctx, t)
 }
 
 // reach reads the cluster, and finds its instance and its token. It uses SSH only if no token works. The clients end with ctx.
@@ -193,7 +194,7 @@ func (r *Run) reach(ctx context.Context, t *target, all []instance) (err error) 
 		t.name, err = r.newName(all, t.cluster)
 		return err
 	}
-	if r.Name != "" && r.Name != known.name {
+	if r.Name != "" && !known.isCalled(r.Name) {
 		return usage("this cluster has the instance " + known.name + " already: leave out --name")
 	}
 	t.instance = *known

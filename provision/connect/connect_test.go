@@ -394,7 +394,7 @@ func TestAnotherClusterGetsItsOwnInstance(t *testing.T) {
 	w.wantWorking("pve", 3)
 	w.wantWorking("twin", 2)
 	w.wantWorking("pve1", 1)
-	if _, err := w.try(w.newRun(""), (*Run).Remove); err == nil || !strings.Contains(err.Error(), "pve, pve1 or twin") {
+	if _, err := w.try(w.newRun(""), (*Run).Remove); err == nil || !strings.Contains(err.Error(), "lab1, pve1 or twin") {
 		t.Errorf("a removal without a name: %v", err)
 	}
 
@@ -419,6 +419,8 @@ func TestAnAddressDoesNotGiveTheInstanceOfAWorkingClusterToAnother(t *testing.T)
 
 	w.connect(hostOf(other.Node(1).Addr()))
 	w.wantWorking("site2", 3)
+	w.wantLinks("pve", "", "site2")
+	first["/etc/quorate/pve/sites.json"] = w.files("/etc/quorate/pve")["/etc/quorate/pve/sites.json"]
 	wantSameFiles(t, w.files("/etc/quorate/pve"), first)
 }
 

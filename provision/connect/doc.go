@@ -4,6 +4,8 @@
 // files, once. The engine of `quorate provision` then shows the differences as a plan, and makes the changes. Package stack has the steps
 // for Prometheus, Alertmanager and Grafana, and package machine reaches the files and units.
 //
+// The instances of a machine share the program, the addresses, a password and a CA. So a run for one cluster also gives these to the others.
+//
 // A run can be killed at any point, and the next one continues. For that, the first change stores the record of the instance: the name
 // of the token before it exists, and the files that were there before.
 //

@@ -3,6 +3,7 @@ package connect
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	_ "embed"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/examples"
 	"github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/connect/machine"
@@ -30,7 +32,7 @@ var exampleAlerts string
 
 // ownFiles returns the names of the files of an instance that a run can replace.
 func ownFiles() []string {
-	return append([]string{flagsName, tokenName, caName, watchName, pbsTokensName}, pageFiles()...)
+	return append([]string{flagsName, tokenName, caName, watchName, sites.File, pbsTokensName}, pageFiles()...)
 }
 
 // privateFile returns a file that only root can read, and whose change needs a restart of the instance.
@@ -111,60 +113,36 @@ func (r *Run) programStep(t *target) engine.Step {
 		if old != nil && !bytes.Equal(old, unit) { // the user may have edited it
 			files = append(files, machine.File{Path: unitFile + ".old", Data: old, Mode: 0o644, Text: "save the old unit as " + unitFile + ".old"})
 		}
-		changes, err := r.Machine.PlanFiles(append(files, machine.File{Path: unitFile, Data: unit, Mode: 0o644, Marks: []string{t.unit()}})...)
-		if err != nil {
-			return nil, err
-		}
-
-		notes, err := r.noteOtherPrograms(t)
-		return append(changes, notes...), err
+		return r.Machine.PlanFiles(append(files, machine.File{Path: unitFile, Data: unit, Mode: 0o644, Marks: []string{t.unit()}})...)
 	}}
-}
-
-// programLine returns the line of the drop-in that names the program. With it, a new program changes a file, and so restarts the service,
-// also if `make install` has installed that program.
-func (t *target) programLine() string {
-	return fmt.Sprintf("# The SHA-256 sum of the program: %x\n", t.programSum)
-}
-
-// noteOtherPrograms names the other instances that this run does not upgrade.
-func (r *Run) noteOtherPrograms(t *target) (notes []engine.Change, _ error) {
-	for _, other := range t.others {
-		dropIn, err := r.Machine.Read(other.dropIn())
-		if err != nil {
-			return nil, err
-		}
-		if dropIn != nil && !bytes.Contains(dropIn, []byte(t.programLine())) {
-			notes = append(notes, machine.Note(other.unit(), other.unit()+" was set up by another version: run `quorate connect --name "+other.name+"` too"))
-		}
-	}
-	return notes, nil
 }
 
 const dropInHead = "# Written by `quorate connect`, which overwrites your changes.\n"
 
-// dropInFile returns the settings of the unit. As a drop-in, they also apply to a user's own copy of the unit.
-func (t *target) dropInFile() machine.File {
-	text := dropInHead + t.programLine() + "[Service]\nEnvironment=" + exporter.AlertsVariable + "=" + t.file(alertsName) + "\n"
+// dropInFile returns the settings of the unit. As a drop-in, they also apply to a user's own copy of the unit. With the sum of the program,
+// a new program changes a file, and so restarts the service, also if `make install` has installed that program.
+func (i instance) dropInFile(programSum [sha256.Size]byte) machine.File {
+	text := dropInHead + fmt.Sprintf("# The SHA-256 sum of the program: %x\n", programSum)
+	text += "[Service]\nEnvironment=" + exporter.AlertsVariable + "=" + i.file(alertsName) + "\n"
 	text += "Environment=" + exporter.WatchVariable + "=" + watchName + "\n"
-	return machine.File{Path: t.dropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{t.unit()}}
+	return machine.File{Path: i.dropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{i.unit()}}
 }
 
-// credentialsFile returns the drop-in with all files that systemd copies for the service, also those that the unit names already.
-func (t *target) credentialsFile() machine.File {
-	names := []string{flagsName, tokenName, secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets, watchName}
-	if t.api.ca != nil {
+// credentialsFile returns the drop-in with all files that systemd copies for a service with these flags, also those that the unit names.
+func (i instance) credentialsFile(flags flagsFile) machine.File {
+	names := []string{flagsName, tokenName, secure.PageWebConfig, secure.PageKeyPair, secure.PageSecrets, watchName, sites.File}
+	if flags.value(flagCA) == caName {
 		names = append(names, caName)
 	}
-	if len(t.backupServers.tokens) > 0 {
+	if flags.value(flagPBSTokens) == pbsTokensName {
 		names = append(names, pbsTokensName)
 	}
 
 	text := dropInHead + "[Service]\n"
 	for _, name := range names {
-		text += "LoadCredential=" + name + ":" + t.file(name) + "\n"
+		text += "LoadCredential=" + name + ":" + i.file(name) + "\n"
 	}
-	return machine.File{Path: t.credentialsDropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{t.unit()}}
+	return machine.File{Path: i.credentialsDropIn(), Data: []byte(text), Mode: 0o644, Marks: []string{i.unit()}}
 }
 
 // flagsBlock returns the flags that the command writes. prometheus is the URL from which the page reads its history, or "".
@@ -180,7 +158,7 @@ func (t *target) flagsBlock(prometheus string) []flagLine {
 	if prometheus != "" && valuesOf(t.flags.own, flagPrometheus) == nil {
 		block = append(block, newFlagLine(flagPrometheus, prometheus))
 	}
-	return block
+	return append(block, flagLine{text: smartComment})
 }
 
 // exporterStep returns the step that writes the files of the instance, and starts it. The flags are written last, so that the service can
@@ -204,8 +182,9 @@ func (r *Run) exporterStep(t *target) engine.Step {
 			alerts.Text = "write examples of own limits and exceptions to " + alerts.Path
 			files = append(files, alerts)
 		}
-		files = append(files, t.page.files(t.instance)...)
-		files = append(files, t.watchFile(), t.credentialsFile(), t.dropInFile(), t.privateFile(flagsName, t.wantFlags.text()))
+		files = append(files, t.filesOfPage()...)
+		files = append(files, t.shared.sitesFile(t.site()), t.site().watchFile(t.watched))
+		files = append(files, t.credentialsFile(t.wantFlags), t.dropInFile(t.programSum), t.privateFile(flagsName, t.wantFlags.text()))
 		writes, err := r.Machine.PlanFiles(files...)
 		if err != nil {
 			return nil, err

@@ -208,15 +208,31 @@ func (r *Run) readBefore(i instance, unit machine.UnitState, others []instance) 
 func (r *Run) named(all []instance) (*instance, error) {
 	var names []string
 	for i := range all {
-		if all[i].name == r.Name || r.Name == "" && len(all) == 1 {
+		if all[i].isCalled(r.Name) || r.Name == "" && len(all) == 1 {
 			return &all[i], nil
 		}
-		names = append(names, all[i].name)
+		names = append(names, all[i].title())
 	}
 	if len(all) == 0 {
 		return nil, usage("no cluster is connected yet: name one of its nodes, as in `quorate connect pve1`")
 	}
-	return nil, usage("name a node, or an instance of this machine with --name: " + human.Either(names))
+	return nil, usage("name a node, or a cluster of this machine with --name: " + human.Either(names))
+}
+
+// title returns the name by which people know an instance: that of its cluster in the messages.
+func (i instance) title() string {
+	if i.record != nil {
+		return i.record.Cluster
+	}
+	return i.name
+}
+
+// isCalled reports whether --name can mean the instance.
+func (i instance) isCalled(name string) bool { return name == i.name || name == i.title() }
+
+// withRecord returns the instances that this command has changed.
+func withRecord(all []instance) []instance {
+	return slices.DeleteFunc(slices.Clone(all), func(i instance) bool { return i.record == nil })
 }
 
 // without returns all instances but the one with this name.

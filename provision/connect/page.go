@@ -4,18 +4,13 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/connect/stack"
 )
-
-// A page is the status page of an instance, with its certificate and its login.
-type page struct {
-	secure.Page
-	url         string
-	hasPassword bool // the file exists, and stays as the user has saved it
-}
 
 func checkPageAddress(host string) error {
 	if err := secure.CheckPageHost(host); err != nil {
@@ -24,42 +19,90 @@ func checkPageAddress(host string) error {
 	return nil
 }
 
-// newPage returns the page of the instance after this run. By default its link has an IP address, because a phone seldom resolves the
-// name of this machine.
-func (r *Run) newPage(ctx context.Context, t *target) (p page, err error) {
-	host := t.wantRecord.PageAddress
-	this := secure.PageNode(r.hostName(), host)
-	if host == "" {
-		if this.Addr, err = secure.LocalAddress(ctx, net.JoinHostPort(endpointOf(t.api.working))); err != nil {
-			return p, err
+// choosePage sets the site of the run, and what it shares with the others.
+func (r *Run) choosePage(ctx context.Context, t *target, all []instance) (err error) {
+	if t.shared, err = r.readInstallation(ctx, all); err != nil {
+		return err
+	}
+	this, err := r.choosePageAddress(ctx, t)
+	if err != nil {
+		return err
+	}
+
+	page, err := secure.ReadPage(t.dir(), r.Machine.Read)
+	if err != nil {
+		return err
+	}
+	t.hasPassword = page.Password != ""
+	others := t.shared.besides(t.instance)
+	if k := slices.IndexFunc(others, func(s site) bool { return s.page.Covers(this) }); k >= 0 && !page.Covers(this) {
+		if page, err = page.WithCAOf(others[k].page); err != nil {
+			return err
 		}
 	}
-	p.url = "https://" + net.JoinHostPort(cmp.Or(host, this.Addr.String()), strconv.Itoa(t.wantRecord.Port)) + "/"
-
-	if p.Page, err = secure.ReadPage(t.dir(), r.Machine.Read); err != nil {
-		return p, err
+	if page, err = page.Completed(t.wantRecord.Cluster, this, r.Machine.Clock.Now()); err != nil {
+		return err
 	}
-	p.hasPassword = p.Password != ""
+	r.Redact.Add(page.Password)
 
-	p.Page, err = p.Completed(t.wantRecord.Cluster, this, r.Machine.Clock.Now())
-	r.Redact.Add(p.Password)
-	return p, err
+	rec := t.wantRecord
+	url := "https://" + net.JoinHostPort(cmp.Or(rec.PageAddress, this.Addr.String()), strconv.Itoa(rec.Port)) + "/"
+	own, err := newSite(t.instance, stack.Exporter{Cluster: rec.Cluster, Port: rec.Port, PageURL: url}, page)
+	if err != nil {
+		return err
+	}
+	return r.join(&t.shared, own)
 }
+
+// choosePageAddress returns whom the certificate is for. By default the link has an IP address, because a phone seldom resolves the name
+// of this machine. A further cluster gets the address of the first page, also if this machine reaches it through another network.
+func (r *Run) choosePageAddress(ctx context.Context, t *target) (this secure.Node, err error) {
+	rec := &t.wantRecord
+	isFurther := t.record == nil && len(t.shared.sites) > 0
+	if isFurther {
+		rec.PageAddress = cmp.Or(rec.PageAddress, t.shared.sites[0].record.PageAddress)
+	}
+	this = secure.PageNode(r.hostName(), rec.PageAddress)
+	if rec.PageAddress != "" {
+		return this, nil
+	}
+
+	if this.Addr, err = secure.LocalAddress(ctx, net.JoinHostPort(endpointOf(t.api.working))); err != nil || !isFurther {
+		return this, err
+	}
+	if first := hostOf(t.shared.sites[0].PageURL); first != this.Addr.String() && r.Machine.IsOwnHost(ctx, first) {
+		rec.PageAddress = first
+		this = secure.PageNode(r.hostName(), first)
+	}
+	return this, nil
+}
+
+// site returns the instance of the run with its page.
+func (t *target) site() site { return t.shared.sites[t.shared.index(t.instance)] }
 
 func pageFiles() []string {
 	return []string{secure.PagePassword, secure.PageSecrets, secure.PageCA, secure.PageKeyPair, secure.PageWebConfig}
 }
 
-// files returns the files of the page of an instance.
-func (p page) files(i instance) (files []machine.File) {
-	if !p.hasPassword {
-		password := i.privateFile(secure.PagePassword, []byte(p.Password+"\n"))
+// filesOfPage returns the files of the page of the run.
+func (t *target) filesOfPage() []machine.File {
+	s := t.site()
+	files := t.shared.rootFiles()
+	if !t.hasPassword {
+		password := s.privateFile(secure.PagePassword, []byte(s.page.Password+"\n"))
 		password.Text = "write a new password for the status page to " + password.Path
+		if password.Path != t.shared.passwordFile {
+			password.Text = "write a new password for Prometheus to " + password.Path
+		}
 		files = append(files, password)
 	}
 
-	ca := machine.File{Path: i.file(secure.PageCA), Data: p.CA, Mode: 0o644}
-	pair := i.privateFile(secure.PageKeyPair, p.KeyPair)
-	pair.Text = "write a certificate for " + p.url + " to " + pair.Path
-	return append(files, i.privateFile(secure.PageSecrets, p.Secrets), ca, pair, i.privateFile(secure.PageWebConfig, p.WebConfig))
+	files = append(files, s.privateFile(secure.PageSecrets, s.page.Secrets))
+	return append(append(files, s.certificateFiles()...), s.privateFile(secure.PageWebConfig, s.page.WebConfig))
+}
+
+func (s site) certificateFiles() []machine.File {
+	pair := s.privateFile(secure.PageKeyPair, s.page.KeyPair)
+	pair.Text = "write a certificate for " + s.PageURL + " to " + pair.Path
+	return []machine.File{{Path: s.file(secure.PageCA), Data: s.page.CA, Mode: 0o644}, pair}
 }

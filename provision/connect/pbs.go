@@ -188,7 +188,7 @@ func (r *Run) printMissingPBSTokens(t *target) {
 
 	command := "quorate connect"
 	if len(t.others) > 0 {
-		command += " --name " + t.name
+		command += " --name " + t.wantRecord.Cluster
 	}
 	r.println("Then run `" + command + " --ask-pbs-token` here, and paste the value. --pbs-token-file reads it from a file.")
 }

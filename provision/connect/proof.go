@@ -34,9 +34,9 @@ func (r *Run) prove(ctx context.Context, t *target, monitoring *stack.Stack) err
 		return errors.Join(messageErr, fmt.Errorf("%w; `journalctl -e -u %s` shows the log", err, t.unit()))
 	}
 
-	r.println("Status page: " + t.page.url)
-	r.println("Log in as " + secure.User + ". The password is in " + t.file(secure.PagePassword) + ".")
-	r.println("Your browser warns of the certificate until you import " + t.file(secure.PageCA) + ".")
+	r.println("Status page: " + t.site().PageURL)
+	r.println("Log in as " + secure.User + ". The password is in " + t.shared.passwordFile + ".")
+	r.println("Your browser warns of the certificate until you import " + t.shared.sites[0].file(secure.PageCA) + ".")
 	r.println("")
 	r.printStatus(t, status)
 	r.printMissingPBSTokens(t)
@@ -44,7 +44,7 @@ func (r *Run) prove(ctx context.Context, t *target, monitoring *stack.Stack) err
 }
 
 func (r *Run) awaitStatus(ctx context.Context, t *target) (status nodestatus.Answer, _ error) {
-	trust, err := secure.ClientTLS(t.page.CA)
+	trust, err := secure.ClientTLS([]byte(t.site().CA))
 	if err != nil {
 		return status, err
 	}
@@ -66,7 +66,7 @@ func readStatus(ctx context.Context, client *http.Client, t *target) (status nod
 	if err != nil {
 		return status, err
 	}
-	request.SetBasicAuth(secure.User, t.page.Password)
+	request.SetBasicAuth(secure.User, t.site().page.Password)
 
 	response, err := client.Do(request)
 	if err != nil {

@@ -21,7 +21,7 @@ func (r *Run) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ours := slices.DeleteFunc(slices.Clone(all), func(i instance) bool { return i.record == nil })
+	ours := withRecord(all)
 	if len(ours) == 0 {
 		r.println("Nothing to change: this command has set up no cluster on this machine.")
 		return nil
@@ -46,8 +46,13 @@ func (r *Run) remove(ctx context.Context) error {
 		return err
 	}
 
-	// Prometheus goes first, so that it sends no alert about the exporter.
-	steps := inOrder(append(monitoring.Steps(), r.exporterRemoval(*i), token, r.recordRemoval(*i, len(all) == 1)))
+	shared, err := r.sharedRemoval(ctx, *i, ours)
+	if err != nil {
+		return err
+	}
+
+	// Prometheus goes before the instance, so that it sends no alert about the exporter.
+	steps := inOrder(append(append(shared, monitoring.Steps()...), r.exporterRemoval(*i), token, r.recordRemoval(*i, len(all) == 1)))
 	plan, err := r.confirm(ctx, i.record.Cluster, steps)
 	if err != nil {
 		return err

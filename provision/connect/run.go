@@ -26,6 +26,7 @@ type Request struct {
 	PageAddress string // the host in the link to the status page
 	Prometheus  string // the URL of a Prometheus that runs elsewhere
 	Fingerprint string // of the certificate of Node, confirmed by the user
+	CAFile      string // has the CA of the certificates of the nodes
 
 	PBSTokenFile string // has tokens of Proxmox Backup Server
 
@@ -51,8 +52,9 @@ type Run struct {
 	AskPBSToken func(ctx context.Context, question string) (string, error)
 	LookupHost  func(ctx context.Context, host string) ([]string, error) // for the addresses of messages
 	ConfirmKeys func([]nodes.HostKey) error
-	Confirm     func(question string) (bool, error) // nil: the plan needs no confirmation
-	Stop        <-chan struct{}                     // closing it ends the run after the current change; can be nil
+	Confirm     func(question string) (bool, error)   // nil: the plan needs no confirmation
+	Ask         func(question string) (string, error) // nil: each question gets its default
+	Stop        <-chan struct{}                       // closing it ends the run after the current change; can be nil
 
 	Out, Err                  io.Writer // results, and progress
 	Redact                    *ui.Redactor
@@ -60,9 +62,11 @@ type Run struct {
 
 	fleet   *nodes.Fleet // nil before the login over SSH
 	touched bool         // the run may have changed something
+
+	isDeclined bool // a plan was not confirmed
 }
 
-// Connect sets up or upgrades an instance, and returns the exit code.
+// Connect sets up or upgrades one cluster, or all, and returns the exit code.
 func (r *Run) Connect(ctx context.Context) (int, error) { return r.exclusively(ctx, r.connect) }
 
 // Remove undoes what Connect has done for an instance, and returns the exit code.
@@ -88,10 +92,16 @@ func (r *Run) exclusively(ctx context.Context, do func(context.Context) error) (
 	}
 
 	err = do(ctx)
+	r.logOut()
+	return r.fail(err)
+}
+
+// logOut closes the connection over SSH, if there is one.
+func (r *Run) logOut() {
 	if r.fleet != nil {
 		_ = r.fleet.Close() // never fails
 	}
-	return r.fail(err)
+	r.fleet = nil
 }
 
 // validName is short enough for the user quorate-NAME of the unit.
@@ -102,9 +112,6 @@ func usage(text string) error { return &operation.UsageError{Text: text} }
 
 // check returns an error if the command cannot run on this machine.
 func (r *Run) check(ctx context.Context) error {
-	if r.Name != "" && !validName.MatchString(r.Name) {
-		return usage("--name: use at most 23 letters, digits, - and _")
-	}
 	if !r.Machine.Exists("/run/systemd/system") {
 		return errors.New("this machine does not run systemd: docs/guides/containers.md describes the setup with Docker Compose")
 	}
@@ -186,6 +193,7 @@ func (r *Run) confirm(ctx context.Context, cluster string, steps []engine.Step) 
 	if err == nil && !yes {
 		err = errors.New("not confirmed: nothing was changed")
 	}
+	r.isDeclined = err != nil
 	return plan, err
 }
 
@@ -203,7 +211,7 @@ func (r *Run) apply(ctx context.Context, plan *engine.Plan, steps []engine.Step)
 	opt.Shown = plan
 	opt.OnEvent = printer.Print
 	result, err := engine.Apply(ctx, steps, nil, opt)
-	r.touched = result.Touched
+	r.touched = r.touched || result.Touched
 	const next = "run the same command again; it continues where this run stopped"
 	switch {
 	case err == nil, !result.Touched:

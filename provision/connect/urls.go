@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -34,6 +35,9 @@ type nodeURL struct {
 	needsCAFile bool
 	publicCA    *x509.Certificate // the CA of the system that has issued the certificate, or nil
 	fingerprint string            // is set if no CA vouches for the certificate at url
+
+	presentedCA *x509.Certificate // an unknown CA that the node has sent with its certificate, or nil
+	certificate *presented        // nil if no CA can make it valid
 }
 
 // A urlFinder finds the URLs of the nodes, and what the exporter must trust for them.
@@ -64,17 +68,26 @@ func (f urlFinder) find(ctx context.Context, n pve.Member) nodeURL {
 
 		url := "https://" + address
 		isOwn := own != nil && own.Equal(chain[0])
-		if (isOwn || own == nil) && rootOf(chain, hostOf(address), f.cas) != nil {
-			return nodeURL{url: url, needsCAFile: true}
+		cert := &presented{hostOf(address), chain}
+		if (isOwn || own == nil) && rootOf(chain, cert.host, f.cas) != nil {
+			return nodeURL{url: url, needsCAFile: true, certificate: cert}
 		}
 		if !isOwn {
 			continue
 		}
-		if root := rootOf(chain, hostOf(address), f.system); root != nil {
-			return nodeURL{url: url, publicCA: root}
+		if root := rootOf(chain, cert.host, f.system); root != nil {
+			return nodeURL{url: url, publicCA: root, certificate: cert}
 		}
+		// The handshake has shown that the chain comes from the node.
+		if ca := cert.highestCA(); ca != nil {
+			return nodeURL{url: url, needsCAFile: true, presentedCA: ca, certificate: cert}
+		}
+
 		if pinned.url == "" {
 			pinned = nodeURL{url: url, fingerprint: pve.FormatFingerprint(sha256.Sum256(own.Raw))}
+		}
+		if pinned.certificate == nil && cert.isFromCA() {
+			pinned.certificate = cert
 		}
 	}
 	return pinned
@@ -143,6 +156,9 @@ type apiSettings struct {
 	ca      []byte // nil if the exporter trusts the CAs of the system
 	working string // a URL that has answered
 	notes   []string
+
+	certificates []presented // of the nodes
+	lacksCA      []presented // those that are trusted only by their fingerprint
 }
 
 // findURLs returns a URL for each node that the user's own flags lack. nodeAt has the nodes that have answered at the instance's URLs.
@@ -154,6 +170,13 @@ func findURLs(ctx context.Context, f urlFinder, i instance, nodeAt map[string]st
 
 	for _, u := range found {
 		s.ca = withCA(s.ca, u.publicCA) // a CA file replaces the CAs of the system
+		if ca := u.presentedCA; ca != nil && !slices.ContainsFunc(pve.ParseCertificates(s.ca), ca.Equal) {
+			s.ca = withCA(s.ca, ca)
+			s.notes = append(s.notes, "the exporter trusts the CA "+strconv.Quote(ca.Subject.CommonName)+", which has issued the certificate at "+u.url)
+		}
+		if u.certificate != nil {
+			s.certificates = append(s.certificates, *u.certificate)
+		}
 	}
 	if len(i.ca) == 0 && !slices.ContainsFunc(found, func(u nodeURL) bool { return u.needsCAFile }) {
 		s.ca = nil
@@ -205,8 +228,12 @@ func (s *apiSettings) add(n pve.Member, found nodeURL, old flagsFile) {
 	switch {
 	case found.fingerprint != "":
 		lines = []flagLine{newFlagLine(flagURL, found.url), newFlagLine(flagFingerprint, found.fingerprint)}
-		s.notes = append(s.notes, "no known CA vouches for "+found.url+", so the exporter trusts only its present certificate: "+
-			"run this command again after each renewal")
+		repair := "run this command again after each renewal"
+		if found.certificate != nil {
+			repair = "to keep the node after a renewal, add --ca-file with the certificate of its CA"
+			s.lacksCA = append(s.lacksCA, *found.certificate)
+		}
+		s.notes = append(s.notes, "no known CA vouches for "+found.url+", so the exporter trusts only its present certificate: "+repair)
 	case found.url != "":
 		lines = []flagLine{newFlagLine(flagURL, found.url)}
 	case lines != nil:

@@ -42,6 +42,9 @@ func (s *Stack) readCoreInUse(ctx context.Context) *coreInUse {
 	}
 
 	ours := s.targetsOf(cluster{Port: s.settings.Port})
+	for _, port := range s.settings.UpgradedPorts {
+		ours = append(ours, s.targetsOf(cluster{Port: port})...)
+	}
 	isOurs := func(instance string) bool { return slices.Contains(ours, instance) }
 	return &coreInUse{tooOld: slices.DeleteFunc(tooOld, isOurs), hasAlerts: len(young) > 0}
 }

@@ -40,6 +40,8 @@ type Settings struct {
 	CA       []byte // of the exporter's certificate, as PEM
 	Password string // of secure.User
 
+	UpgradedPorts []int // of the other exporters that the run restarts with its program
+
 	AlertsFiles map[string]string // the paths of the exporters' alerts files, by cluster; for any other, that of the last run stays
 
 	Notify       []string // the values of --notify; without any, the addresses of the last run stay
