@@ -43,6 +43,7 @@ const (
 type connectSite struct {
 	booted
 	lan     string // the process that holds the network namespace of all but the Debian machine
+	rootKey ssh.PublicKey
 	cluster *pvesim.Cluster
 	ntfy    *chat
 }
@@ -138,7 +139,7 @@ func (s *connectSite) addCable(t *testing.T) {
 	s.sh(t, "ip address add "+monitorAddress+"/24 dev eth0; ip link set eth0 up; : >/etc/resolv.conf")
 }
 
-// startCluster simulates three nodes with Ceph. vm:102 and vm:105 run on pve3.
+// startCluster makes root's key, and the cluster home.
 func (s *connectSite) startCluster(t *testing.T) {
 	t.Helper()
 	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(s.sh(t, "ssh-keygen -q -t ed25519 -N '' -f /root/key; cat /root/key.pub")))
@@ -146,32 +147,41 @@ func (s *connectSite) startCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	s.rootKey = key
+	s.cluster = s.simulateCluster(t, "home", nodeAddress, 0)
+}
+
+// simulateCluster simulates three nodes with Ceph. vm:102 and vm:105 run on pve3. address has %d for the number of a node.
+func (s *connectSite) simulateCluster(t *testing.T, name, address string, seed uint64) *pvesim.Cluster {
+	t.Helper()
 	const past = 20 * time.Minute // in which the cluster settles
 	o := pvesim.Options{
 		Nodes:        3,
-		ClusterName:  "home",
+		ClusterName:  name,
+		Seed:         seed,
 		Start:        time.Now().Add(-past),
 		RootPassword: rootPassword,
-		RootKey:      key,
+		RootKey:      s.rootKey,
 		Listen: func(node int) (net.Listener, error) {
-			return lab.ListenBeside(s.lan, "tcp4", fmt.Sprintf(nodeAddress+":8006", node))
+			return lab.ListenBeside(s.lan, "tcp4", fmt.Sprintf(address+":8006", node))
 		},
 		ListenSSH: func(node int) (net.Listener, error) {
-			return lab.ListenBeside(s.lan, "tcp4", fmt.Sprintf(nodeAddress+":22", node))
+			return lab.ListenBeside(s.lan, "tcp4", fmt.Sprintf(address+":22", node))
 		},
 	}
 	for node := 1; node <= o.Nodes; node++ {
-		o.Addresses = append(o.Addresses, net.ParseIP(fmt.Sprintf(nodeAddress, node)))
+		o.Addresses = append(o.Addresses, net.ParseIP(fmt.Sprintf(address, node)))
 	}
 
-	s.cluster, _ = simulateProxmox(t, o, 6, func(guest int) bool { return guest == 2 })
-	if err := s.cluster.SpreadCeph(2); err != nil {
+	c, _ := simulateProxmox(t, o, 6, func(guest int) bool { return guest == 2 })
+	if err := c.SpreadCeph(2); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.cluster.ServeSSH(); err != nil {
+	if err := c.ServeSSH(); err != nil {
 		t.Fatal(err)
 	}
-	s.cluster.Advance(past)
+	c.Advance(past)
+	return c
 }
 
 // startNtfy serves https://ntfy.sh with a certificate that only the machine trusts.

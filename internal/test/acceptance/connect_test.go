@@ -45,17 +45,29 @@ func (s *connectSite) followREADME(t *testing.T) (last transcript) {
 	return last
 }
 
-// openPage requests a URL from another machine, with the login that the output of connect names. It verifies the certificate.
+// loginIn returns the login that the output of connect names.
+func (s *connectSite) loginIn(t *testing.T, output string) browserLogin {
+	t.Helper()
+	password := s.sh(t, "cat "+firstGroup(t, output, `Log in as admin\. The password is in (\S+)\.\n`))
+	return browserLogin{strings.TrimSpace(password), s.sh(t, "cat /etc/quorate/pve/page-ca.pem")}
+}
+
+// openPage is openPageWith for the login that the output of connect names.
 func (s *connectSite) openPage(t *testing.T, output, url string) (string, error) {
+	t.Helper()
+	return s.openPageWith(t, s.loginIn(t, output), url)
+}
+
+// openPageWith requests a URL from another machine. It verifies the certificate.
+func (s *connectSite) openPageWith(t *testing.T, login browserLogin, url string) (string, error) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	password := s.sh(t, "cat "+firstGroup(t, output, `The password is in (\S+)\.\n`))
-	request.SetBasicAuth(firstGroup(t, output, `Log in as (\w+)\.`), strings.TrimSpace(password))
+	request.SetBasicAuth(secure.User, login.password)
 	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM([]byte(s.sh(t, "cat /etc/quorate/pve/page-ca.pem")))
+	trusted.AppendCertsFromPEM([]byte(login.ca))
 
 	response, err := clientBeside(s.lan, &tls.Config{RootCAs: trusted}).Do(request)
 	if err != nil {
@@ -74,8 +86,13 @@ var pagePolling = testkit.Poll{Every: 5 * time.Second, Limit: patience}
 // awaitOnPage waits until the page at a URL matches each pattern.
 func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...string) {
 	t.Helper()
+	s.awaitOnPageWith(t, s.loginIn(t, output), url, patterns...)
+}
+
+func (s *connectSite) awaitOnPageWith(t *testing.T, login browserLogin, url string, patterns ...string) {
+	t.Helper()
 	pagePolling.Eventually(t, func() error {
-		page, err := s.openPage(t, output, url)
+		page, err := s.openPageWith(t, login, url)
 		for _, pattern := range patterns {
 			if err == nil && !regexp.MustCompile(pattern).MatchString(page) {
 				return fmt.Errorf("the page lacks %s:\n%s", pattern, regexp.MustCompile(`(?s)<style.*?</style>|<script.*?</script>`).ReplaceAllString(page, ""))

@@ -22,6 +22,7 @@ const (
 )
 
 // TestLabUpgradeOfATokenLosesNoAlert sets up the last release by the steps of its manual, lets alerts fire, and upgrades it.
+// With connect, the machine has two clusters, and settings of its user.
 func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	released := checkOut(t, lastCommit)
@@ -30,10 +31,11 @@ func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 	for _, tt := range []struct {
 		name             string
 		install, upgrade func(*connectSite, *testing.T)
+		isUsed           bool
 	}{
-		{"by hand", (*connectSite).installByHand, (*connectSite).upgradeByHand},
-		{"takeover", (*connectSite).installByHand, (*connectSite).upgradeWithConnect},
-		{"connect", (*connectSite).installWithConnect, (*connectSite).upgradeWithConnect},
+		{"by hand", (*connectSite).installByHand, (*connectSite).upgradeByHand, false},
+		{"takeover", (*connectSite).installByHand, (*connectSite).takeOver, false},
+		{"connect", (*connectSite).installWithConnect, (*connectSite).upgradeWithConnect, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -41,7 +43,14 @@ func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 			box := s.prepareRelease(t, released)
 			tt.install(s, t)
 			s.until(t, "the first scrape", `promtool query instant http://localhost:9090 'pve_up{id="qemu/110"}' | grep -q '=> 1'`)
-			s.causeAlerts(t, box)
+			checkSettings := func() {}
+			if tt.isUsed {
+				used := s.addClusterAndSettings(t)
+				s.causeAlerts(t, box)
+				checkSettings = used.beforeUpgrade(t, box)
+			} else {
+				s.causeAlerts(t, box)
+			}
 			before := s.firingSince(t)
 
 			s.mustType(t, "make install PROGRAM=/program")
@@ -54,6 +63,7 @@ func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 
 			wantSameAlerts(t, before, s.firingSince(t))
 			box.wantNoEnd(t)
+			checkSettings()
 		})
 	}
 }
@@ -192,9 +202,14 @@ func (s *connectSite) upgradeByHand(t *testing.T) {
 	s.sh(t, "cp /root/quorate/alerts/core.yaml /etc/prometheus/; systemctl reload prometheus")
 }
 
-func (s *connectSite) upgradeWithConnect(t *testing.T) {
+func (s *connectSite) takeOver(t *testing.T) {
 	t.Helper()
 	s.mustType(t, "quorate connect pve1")
+}
+
+func (s *connectSite) upgradeWithConnect(t *testing.T) {
+	t.Helper()
+	s.mustType(t, "quorate connect")
 }
 
 // wantNoEnd fails the test for each mail that reports the end of an alert, other than that of the test message.
