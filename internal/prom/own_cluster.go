@@ -57,7 +57,7 @@ func (p Client) ValuesInCluster(ctx context.Context, cluster, label string) ([]s
 // UnnamedGuests returns the guests that have no name now, with those that they had in the last 30 days. Proxmox VE reports no name for a
 // guest of a node that is down, and nothing if the whole cluster is.
 func (p Client) UnnamedGuests(ctx context.Context) ([]pve.Guest, error) {
-	return p.queryGuests(ctx, `group by (id, name) (last_over_time(pve_guest_info{name!=""}[30d])) unless on (id) pve_guest_info{name!=""}`)
+	return p.queryGuests(ctx, "group by (id, name) (last_over_time("+namedGuests+"[30d])) unless on (id) "+namedGuests)
 }
 
 // withClusterLabel adds a matcher for the label "cluster" to each selector of a query.

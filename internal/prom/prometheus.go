@@ -133,11 +133,14 @@ func (p Client) Targets(ctx context.Context) ([]v1.ActiveTarget, error) {
 	return targets.Active, err
 }
 
+// namedGuests accepts each job, because with the core, the job can have any name.
+const namedGuests = `pve_guest_info{job=~".+", name!=""}`
+
 // Guests returns the kind, VMID and name of each guest that has a name. Proxmox VE reports no name for a guest on a lost node, so such a
 // guest gets the name that it had in the last hour.
 func (p Client) Guests(ctx context.Context) ([]pve.Guest, error) {
-	const named = `group by (id, name) (pve_guest_info{name!=""})
-		or on (id) (group by (id, name) (last_over_time(pve_guest_info{name!=""}[1h])) and on (id) pve_guest_info)`
+	const named = `group by (id, name) (` + namedGuests + `)
+		or on (id) (group by (id, name) (last_over_time(` + namedGuests + `[1h])) and on (id) pve_guest_info{job=~".+"})`
 	return p.queryGuests(ctx, named)
 }
 

@@ -23,8 +23,8 @@ func startPrometheus(t *testing.T) prom.Client {
 	testkit.Slow(t)
 	var series strings.Builder
 	for _, name := range []string{
-		`pve_guest_info{job="proxmox",cluster="hq",id="qemu/100",name="mail",node="pve1"}`,
-		`pve_guest_info{job="proxmox",cluster="lab",id="lxc/200",name="mail",node="lab1"}`,
+		`pve_guest_info{job="quorate@hq",cluster="hq",id="qemu/100",name="mail",node="pve1"}`,
+		`pve_guest_info{job="quorate@lab",cluster="lab",id="lxc/200",name="mail",node="lab1"}`,
 		`pve_node_info{cluster="hq",id="node/pve2",node="pve2"}`,
 		`pve_storage_info{cluster="hq",storage="backups"}`,
 	} {

@@ -69,8 +69,8 @@ func (s *connectSite) wantCommandsWithoutFlags(t *testing.T) {
 	s.wantOutput(t, asNobody+"env QUORATE_PROMETHEUS_URL=http://localhost:9090 quorate history", "exit 0")
 
 	s.sh(t, "cp /etc/quorate/pve/alerts.yaml /root; echo 'spareNode: [pve3]' >/etc/quorate/pve/alerts.yaml")
-	s.wantOutput(t, "quorate check", `FAIL alerts file .*alerts.yaml:1`, "exit [1-9]")
-	s.awaitOutput(t, "quorate status", `alerts.yaml:1`, "exit [1-9]")
+	s.wantOutput(t, "quorate check", `FAIL alerts file .*alerts.yaml, line 1`, "exit [1-9]")
+	s.awaitOutput(t, "quorate status", `alerts.yaml, line 1`, "exit [1-9]")
 	s.sh(t, "cp /root/alerts.yaml /etc/quorate/pve")
 	s.awaitOutput(t, "quorate status", "exit 0")
 }
@@ -105,7 +105,7 @@ func (s *connectSite) connectLab(t *testing.T) *pvesim.Cluster {
 	if err := c.ServeSSH(); err != nil {
 		t.Fatal(err)
 	}
-	s.mustType(t, "quorate connect "+otherAddress)
+	s.mustType(t, "quorate connect --name lab "+otherAddress)
 	return c
 }
 
@@ -130,7 +130,7 @@ func TestLabCommandsOfTwoClustersOnARebuiltMachine(t *testing.T) {
 
 	second := s.connectLab(t)
 	for _, command := range []string{"status", "history", "what-if", "silence add --node pve1"} {
-		s.wantOutput(t, "quorate "+command, "the clusters home, lab: select one, as with --name home", "exit 2")
+		s.wantOutput(t, "quorate "+command, "the clusters home, lab: select one, as with --name home", "exit 64")
 	}
 	if asked := s.typeCommand(t, "quorate status"); asked.answers != 1 || !regexp.MustCompile("Cluster lab: ").MatchString(asked.text) {
 		t.Error("status has not asked for the cluster")
