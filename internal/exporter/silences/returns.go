@@ -98,7 +98,7 @@ func (k *Keeper) repeatIfUnsent(ctx context.Context, s *stack, c returnCheck) er
 	if err != nil {
 		return err
 	}
-	p, hasReturned := lastPause(past)
+	p, hasReturned := lastPause(c.withAcknowledged(past))
 	switch {
 	case !hasReturned || !c.isNews(p.resumed):
 		return nil
@@ -107,6 +107,19 @@ func (k *Keeper) repeatIfUnsent(ctx context.Context, s *stack, c returnCheck) er
 		return nil
 	}
 	return k.repeat(ctx, s, c, p.ended, "it has returned, and Alertmanager may not have sent its end")
+}
+
+// withAcknowledged lets the alert fire when it was acknowledged. Prometheus sends alerts from its start, but writes ALERTS only from its
+// third evaluation.
+func (c returnCheck) withAcknowledged(past []moment) []moment {
+	for _, s := range c.silences {
+		next := slices.IndexFunc(past, func(m moment) bool { return m.at.After(s.Begins) })
+		if _, is := AsAcknowledgement(s); is && next > 0 {
+			at := past[next-1].at
+			past[next-1] = moment{at: at, isActive: true, fires: true, sampledAt: at}
+		}
+	}
+	return past
 }
 
 // A pause is the time between two faults of one alert. Where the steps leave doubt, it is the shorter one.

@@ -33,6 +33,7 @@ func TestAReturnIsRepeatedOnlyIfItsEndMayNotHaveBeenSent(t *testing.T) {
 	for name, tt := range map[string]struct {
 		past        string
 		silences    [][2]int // from and until which minute
+		by          string
 		inhibitedAt int
 		want        bool
 	}{
@@ -50,17 +51,18 @@ func TestAReturnIsRepeatedOnlyIfItsEndMayNotHaveBeenSent(t *testing.T) {
 		"a silence began after the end was sent":   {past: "FFF" + healthy(90) + "FF", silences: [][2]int{{9, 30}}},
 		"it ended while it was inhibited":          {past: "FFF" + healthy(90) + "FF", inhibitedAt: 3, want: true},
 		"it was inhibited long before its end":     {past: "FFF" + healthy(90) + "FF", inhibitedAt: 1},
-		"a restart":                                {past: "FFFffpppFF", silences: [][2]int{{1, 9}}},
-		"a long stop of Prometheus":                {past: "FFFfffff-.pFF"},
-		"a long stop of the exporter":              {past: "FFFBFF"},
-		"that stop in an acknowledgement":          {past: "FFFBFF", silences: [][2]int{{1, 4}}, want: true},
-		"it ended while Prometheus was stopped":    {past: "FFFfffff" + healthy(90) + "FF", want: true},
+		"only its acknowledgement shows the first": {past: "...FF", silences: [][2]int{{1, 2}}, by: byAcknowledgement, want: true},
+		"a restart":                             {past: "FFFffpppFF", silences: [][2]int{{1, 9}}},
+		"a long stop of Prometheus":             {past: "FFFfffff-.pFF"},
+		"a long stop of the exporter":           {past: "FFFBFF"},
+		"that stop in an acknowledgement":       {past: "FFFBFF", silences: [][2]int{{1, 4}}, want: true},
+		"it ended while Prometheus was stopped": {past: "FFFfffff" + healthy(90) + "FF", want: true},
 	} {
 		c := returnCheck{inhibitedAt: minute(tt.inhibitedAt), routes: func() routes { return config }}
 		for _, s := range tt.silences {
-			c.silences = append(c.silences, prom.Silence{Begins: minute(s[0]), Ends: minute(s[1])})
+			c.silences = append(c.silences, prom.Silence{By: tt.by, Begins: minute(s[0]), Ends: minute(s[1])})
 		}
-		if p, found := lastPause(pastOf(tt.past)); (found && c.mayLackEnd(p)) != tt.want {
+		if p, found := lastPause(c.withAcknowledged(pastOf(tt.past))); (found && c.mayLackEnd(p)) != tt.want {
 			t.Errorf("%s: want %t for the pause %+v", name, tt.want, p)
 		}
 	}
