@@ -48,12 +48,14 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		Default(). // the exporter chooses it
 		Envar(exporter.ListenVariable).PlaceHolder("ADDRESS")
 	c.GetFlag("web.config.file").Help("Read the settings for TLS and logins from this file, in the format of Prometheus's exporter-toolkit.").PlaceHolder("FILE")
+	c.Flag("web.login", "Require HTTPS and a login, as `quorate connect` does. Give the host name or IP address by which browsers reach this machine. "+
+		"The first start writes the password of the user admin, and a CA, to the folder login of --state.dir.").PlaceHolder("HOST").StringVar(&p.Sources.LoginHost)
 	durationVar(c.Flag("web.timeout-offset", "Respond this much earlier than the scrape timeout that Prometheus sends.").Default("250ms"), &p.Offset)
 	durationVar(c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s"), &p.DefaultTimeout)
 	c.Flag("web.max-requests", "Limit the number of different requests that are answered at the same time. Other requests wait; equal requests share one answer.").Default("8").IntVar(&p.Requests)
 	ofPager := "http://127.0.0.1:" + strconv.Itoa(pager.PrometheusPort)
 	c.Flag("web.prometheus-url", "Read the charts, alerts and history of the status page from this Prometheus. It must scrape this exporter, and have the core or the full set of rules.").
-		Default(ofPager).StringVar(&p.Prometheus)
+		Envar("QUORATE_PROMETHEUS_URL").Default(ofPager).StringVar(&p.Prometheus)
 
 	addSourceFlags(c, &p.Sources)
 	addCollectorFlags(c, p)
@@ -72,7 +74,10 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 			logger.Warn(staticBuild)
 		}
 
-		err := p.Run(logger)
+		err := p.UseOwnLogin(logger)
+		if err == nil {
+			err = p.Run(logger)
+		}
 		if err != nil { // a YAML error has several lines, but a log entry must be one line
 			err = errors.New(strings.Join(strings.Fields(err.Error()), " "))
 		}

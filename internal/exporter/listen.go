@@ -44,6 +44,6 @@ func (p *Program) useDefaultAddress(log *slog.Logger) {
 	p.hasDefaultAddress = true
 	if (*p.Web.WebListenAddresses)[0] == loopbackAddress && !*p.Web.WebSystemdSocket {
 		log.Info("listening only on localhost; to open the port to other machines, add --web.listen-address=:" + DefaultPort +
-			", and --web.config.file for TLS and a login")
+			", and --web.login=HOST for TLS and a login")
 	}
 }

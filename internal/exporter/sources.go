@@ -41,7 +41,8 @@ type Config struct {
 	PVE PVEConfig
 	PBS PBSConfig
 	// StateDir stores the faults, the failed backups, the list of disks and the reason for the last boot. With "", a restart loses them.
-	StateDir string
+	LoginHost string // StateDir has a login, and a certificate for this host; "" for none
+	StateDir  string
 	// AlertsFile says what is normal in the cluster. With "", that is the file in /etc/pve on a node, and else alerts.yaml beside FlagsFile.
 	AlertsFile string
 	FlagsFile  string // the first @FILE of the command line, or ""

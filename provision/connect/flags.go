@@ -24,6 +24,7 @@ const (
 	flagPBSTokens   = "--pbs.token-file"
 	flagListen      = "--web.listen-address"
 	flagWebConfig   = "--web.config.file"
+	flagLogin       = "--web.login"
 	flagPrometheus  = "--web.prometheus-url"
 )
 
@@ -131,7 +132,7 @@ func (f flagsFile) value(name string) string {
 
 // exclusiveFlags returns the flags that only the block may have.
 func exclusiveFlags() []string {
-	return []string{flagCA, flagToken, flagPBSTokens, flagListen, flagWebConfig}
+	return []string{flagCA, flagToken, flagPBSTokens, flagListen, flagWebConfig, flagLogin}
 }
 
 // checkFlags returns an error if the flags of an instance have something that a run cannot replace.

@@ -53,6 +53,7 @@ func checkExporter(ctx context.Context, p exporter.Program) (r Report, err error
 		return r, err
 	}
 	p.ApplyRemoteDefaults()
+	exporters := exportersOf(p)
 	p.Sources.StateDir = "" // it belongs to the running exporter
 	p.Sources.SkipsNodeFacts = true
 	node := exporter.Exists(p.Sources.PVE.Etc)
@@ -61,7 +62,6 @@ func checkExporter(ctx context.Context, p exporter.Program) (r Report, err error
 		return r, fmt.Errorf("--web.listen-address: %w", err)
 	}
 
-	exporters := exportersOf(p)
 	running, items := exporters.Running(ctx, address, node)
 	r.Items = append(items, Pager(pager.UndeliveredFile)...)
 	if exporter.Exists(pager.AlertmanagerUnitFile) {
@@ -121,9 +121,9 @@ func checkExporter(ctx context.Context, p exporter.Program) (r Report, err error
 
 // exportersOf returns the reader for an exporter with the flags of p.
 func exportersOf(p exporter.Program) (e Exporters) {
-	if *p.Web.WebConfigFile != "" {
+	if path := p.WebConfig(); path != "" {
 		// Only root can read the login. The error is ignored: the check continues without a login, and its report mentions that.
-		e.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
+		e.Login, _ = exporter.ReadLogin(path, p.Sources.Probe.Authkey)
 	}
 	return e
 }
