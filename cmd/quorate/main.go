@@ -119,6 +119,7 @@ func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
 		newOSDCommands(app),
 		newNodeCommands(app),
 		newProvisionCommand(app),
+		newContainerCommands(app, log),
 	)
 
 	serve, _ := newServeCommand(app, log)

@@ -1,88 +1,108 @@
 # The exporter with only an API token, Prometheus, Alertmanager and Grafana, for a Linux machine outside the cluster.
-# It needs a clone of Quorate's source, from which it builds the exporter, and mounts the alerts and the dashboards.
+# It needs Compose 2.24 or newer, and a clone of Quorate's source, from which it builds the exporter.
 # Run in this directory of the clone:
 #   install -m 600 --backup=numbered -v env.example .env
 #   editor .env
 #   docker compose up -d
 # After a change of .env or of the clone: docker compose up -d --build --force-recreate
 #
-# All four listen on 127.0.0.1 only; .env can change that for the exporter and for Grafana.
+# Other machines reach only the status page, with HTTPS and a login.
 name: quorate-stack
 
+x-quorate: &quorate
+  image: ${COMPOSE_PROJECT_NAME}-quorate
+  pull_policy: never
+  network_mode: host # uses the name resolution of this machine
+  working_dir: /run/secrets
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+
+x-prepared: &prepared
+  prepare: {condition: service_completed_successfully}
+
 services:
-  exporter:
+  # Writes the logins and the configurations of the others into their volumes, and ends. `docker compose logs prepare` names a mistake.
+  prepare:
+    <<: *quorate
     build: ../..
-    network_mode: host # uses the name resolution of this machine
+    command: [container, prepare, --root=/]
+    healthcheck: {disable: true}
+    environment:
+      QUORATE_CLUSTER: ${QUORATE_CLUSTER:-}
+      QUORATE_LISTEN_ADDRESS: ${QUORATE_LISTEN_ADDRESS:-:9921}
+      QUORATE_PAGE_ADDRESS: ${QUORATE_PAGE_ADDRESS:-}
+      QUORATE_HEARTBEAT: ${QUORATE_HEARTBEAT:-off}
+    secrets: [flags]
+    configs:
+      - {source: notify, target: /run/secrets/notify}
+      - {source: alertmanager, target: /run/secrets/alertmanager.yml}
+    volumes:
+      - .:/examples/compose:ro
+      - prometheus:/prometheus:ro
+      - exporter:/state
+      - prometheus-config:/generated/prometheus
+      - alertmanager-config:/generated/alertmanager
+      - grafana-config:/generated/grafana
+
+  exporter:
+    <<: *quorate
+    depends_on: *prepared
     restart: unless-stopped
     command:
       - serve
       - '@flags'
       - --pve.token-file=token
       - --state.dir=/state # without it, a restart can fire false alerts
-      - --web.listen-address=${QUORATE_LISTEN_ADDRESS:-127.0.0.1:9921}
-    working_dir: /run/secrets
+      - --web.listen-address=${QUORATE_LISTEN_ADDRESS:-:9921}
+      - --web.config.file=/state/login/web.yml
+    environment: # a flag in QUORATE_FLAGS overrides each of these
+      QUORATE_PROMETHEUS_URL: http://localhost:9090
+      QUORATE_ALERTS: /examples/compose/alerts.yaml
+      QUORATE_WATCH: /state/watch.json
     secrets: [flags, token, ca.pem]
+    configs:
+      - {source: pbs-tokens, target: /etc/quorate/pbs-tokens}
     volumes:
+      - .:/examples/compose:ro
+      - prometheus:/prometheus:ro # for its free space
+      - prometheus-config:/etc/prometheus:ro # for the password of Alertmanager
       - exporter:/state
-    cap_drop: [ALL]
-    security_opt: ['no-new-privileges:true']
 
   prometheus:
     image: prom/prometheus:v3.5.0
     network_mode: host
+    depends_on: *prepared
     restart: unless-stopped
-    environment:
-      QUORATE_CLUSTER: ${QUORATE_CLUSTER:-}
-      QUORATE_HEARTBEAT: ${QUORATE_HEARTBEAT:-off}
-    # Prometheus reads no variables in its targets and rules, so sed writes them into a copy of prometheus.yml.
-    # A name that you have written into that file stays. Without a grace period, alerts do not begin again after a restart.
+    # Without a grace period, alerts do not begin again after a restart.
     entrypoint: [sh, -ec]
     command:
       - |
-        # Quote the name for YAML, and then for sed.
-        name=$$(printf %s "$$QUORATE_CLUSTER" | tr -d '\r\n' | sed -e "s/'/''/g" -e 's/[\\&|]/\\&/g')
-        [ -z "$$name" ] || set -- -e "s|cluster: pve\(}*\)\$$|cluster: '$$name'\1|"
-        case $$QUORATE_HEARTBEAT in
-          on) set -- "$$@" -e 's|core\.yaml|./*.yaml|' ;;
-          off) ;;
-          *) echo 'The heartbeat is off. Set QUORATE_HEARTBEAT in .env to on or off.' >&2 ;;
-        esac
-
-        config=/etc/prometheus/prometheus.yml
-        if [ $$# -gt 0 ]; then
-          mkdir -p /tmp/config
-          ln -sfn /etc/prometheus/* /tmp/config/ # for the relative paths in the copy
-          sed "$$@" "$$config" >/tmp/config/from-env.yml
-          config=/tmp/config/from-env.yml
-        fi
-        exec prometheus --config.file="$$config" --storage.tsdb.path=/prometheus \
-          --storage.tsdb.retention.time=90d --rules.alert.for-grace-period=0s --web.listen-address=127.0.0.1:9090
+        exec prometheus --config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/prometheus $$(cat /etc/prometheus/retention) \
+          --rules.alert.for-grace-period=0s --web.listen-address=127.0.0.1:9090
     volumes:
-      - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ../../alerts/core.yaml:/etc/prometheus/core.yaml:ro
-      - ../heartbeat.yaml:/etc/prometheus/heartbeat.yaml:ro
+      - prometheus-config:/etc/prometheus:nocopy
       - prometheus:/prometheus
 
   alertmanager:
     image: prom/alertmanager:v0.28.1
     network_mode: host
+    depends_on: *prepared
     restart: unless-stopped
-    # Alertmanager reads only one file, so the shell joins the inhibitions and the receivers.
-    entrypoint: [sh, -ec]
     command:
-      - |
-        cat /etc/alertmanager/core-inhibit-rules.yml /run/secrets/alertmanager.yml >/tmp/alertmanager.yml
-        exec alertmanager --config.file=/tmp/alertmanager.yml --storage.path=/alertmanager \
-          --web.listen-address=127.0.0.1:9093 --cluster.listen-address=
-    secrets: [alertmanager.yml]
+      - --config.file=/etc/alertmanager/alertmanager.yml
+      - --web.config.file=/etc/alertmanager/web.yml
+      - --storage.path=/alertmanager
+      - --web.listen-address=127.0.0.1:9093
+      - --cluster.listen-address=
     volumes:
-      - ../../alerts/core-inhibit-rules.yml:/etc/alertmanager/core-inhibit-rules.yml:ro
-      - ../quorate.tmpl:/usr/local/share/quorate/quorate.tmpl:ro
+      - alertmanager-config:/etc/alertmanager:nocopy
+      - ../quorate.tmpl:/usr/local/share/quorate/quorate.tmpl:ro # for ALERTMANAGER_CONFIG
       - alertmanager:/alertmanager
 
   grafana:
     image: grafana/grafana:13.2.3
     network_mode: host
+    depends_on: *prepared
     restart: unless-stopped
     environment:
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?copy env.example to .env, and fill it in}
@@ -105,7 +125,7 @@ services:
         exec /run.sh
     volumes:
       - ../../dashboards/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro
-      - ../../dashboards/provisioning/datasources:/etc/grafana/provisioning/datasources:ro
+      - grafana-config:/etc/grafana/provisioning/datasources:nocopy
       - ../../dashboards/json:/etc/prometheus/quorate/dashboards:ro
       - grafana:/var/lib/grafana
 
@@ -114,10 +134,18 @@ secrets:
   flags: {environment: QUORATE_FLAGS}
   token: {environment: QUORATE_PVE_TOKEN}
   ca.pem: {environment: QUORATE_PVE_CA}
-  alertmanager.yml: {environment: ALERTMANAGER_CONFIG}
+
+# The same for the values that .env need not have.
+configs:
+  notify: {content: "${QUORATE_NOTIFY:-}\n"}
+  alertmanager: {content: "${ALERTMANAGER_CONFIG:-}\n"}
+  pbs-tokens: {content: "${QUORATE_PBS_TOKENS:-}\n"}
 
 volumes:
   exporter:
   prometheus:
   alertmanager:
   grafana:
+  prometheus-config:
+  alertmanager-config:
+  grafana-config:

@@ -67,5 +67,15 @@ func (s Settings) RuleCommand() string {
 	if isOfInstance, _ := path.Match("/etc/quorate/*/alerts.yaml", s.Path); isOfInstance { // the pattern is valid
 		return "quorate connect --name " + path.Base(path.Dir(s.Path))
 	}
+	if path.Dir(s.Path) == ComposeDir {
+		return ComposeCommand
+	}
 	return "quorate bundle write DIR --rules core --alerts " + s.Path
 }
+
+const (
+	// ComposeDir is where the containers of examples/compose have that folder, with its alerts file.
+	ComposeDir = "/examples/compose"
+	// ComposeCommand writes the files of those containers again.
+	ComposeCommand = "docker compose up -d --force-recreate"
+)

@@ -17,7 +17,7 @@ import (
 
 // RemoteRepair says how to find out why a running exporter with only a token does not read its cluster.
 const RemoteRepair = "run `quorate check` as root on its machine, or read `journalctl -e -u 'quorate@*'`; " +
-	"without that unit, read its log, or run `quorate check -- FLAGS` with its flags"
+	"in Compose, run `docker compose exec exporter quorate check`; otherwise read its log, or run `quorate check -- FLAGS` with its flags"
 
 // isOfCluster reports whether a collector reads the state of the cluster through the API.
 func isOfCluster(c collector.Spec) bool {

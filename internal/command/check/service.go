@@ -5,24 +5,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-
-	"github.com/quorate/quorate/internal/exporter"
 )
 
-// ServiceFlags returns the flags with which quorate.service runs the exporter, or nil if the service does not run.
+// ServiceFlags returns the flags with which quorate.service or this container runs the exporter, or nil if neither does.
 func ServiceFlags(ctx context.Context) []string {
 	pid, err := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", "--value", "quorate.service").Output()
 	if err != nil {
-		return nil
+		return ContainerFlags()
 	}
-	line, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/cmdline")
-	words := strings.Split(strings.Trim(string(line), "\x00"), "\x00")
-	if err != nil || len(words) < 2 || words[1] != "serve" {
-		return nil
-	}
-	return slices.DeleteFunc(words[2:], func(w string) bool { return strings.HasPrefix(w, exporter.HalfFlag+"=") })
+	return flagsOfProcess(strings.TrimSpace(string(pid)))
 }
 
 // TokenServicesDir has a directory for each instance of the unit quorate@.

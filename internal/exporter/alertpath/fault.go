@@ -79,8 +79,8 @@ func (s Settings) describe(found finding, since time.Time) Fault {
 		f.FirstStep = s.Stack.restartStep("Alertmanager", s.Stack.AlertmanagerUnit)
 	case LoginRejected:
 		f.Summary = "Alertmanager rejects the password"
-		f.Description = alertmanager + " rejects the password that `quorate connect` has set."
-		f.FirstStep = "On " + s.Stack.Machine + ", run `" + s.Command + "`."
+		f.Description = alertmanager + " rejects the password that Quorate has set."
+		f.FirstStep = s.Stack.where() + ", run `" + s.Command + "`."
 		effect = "Unless Prometheus has the new one, you get no alert about the cluster."
 	case NoRoute:
 		f.Summary = "Alertmanager has no route for the alerts of Quorate"
@@ -115,7 +115,26 @@ func (s Stack) restartStep(name, unit string) string {
 	if unit == "" {
 		return "Restart " + name + ". If that fails, read its log."
 	}
-	return "On " + s.Machine + ", run `systemctl restart " + unit + "`. If that fails, `journalctl -e -u " + unit + "` shows why."
+	restart := "systemctl restart "
+	if s.InCompose {
+		restart = "docker compose restart "
+	}
+	return s.where() + ", run `" + restart + unit + "`. If that fails, `" + s.logCommand(unit) + "` shows why."
+}
+
+// where returns the start of a sentence that has a command.
+func (s Stack) where() string {
+	if s.InCompose {
+		return "On " + s.Machine + ", in the folder of compose.yaml"
+	}
+	return "On " + s.Machine
+}
+
+func (s Stack) logCommand(unit string) string {
+	if s.InCompose {
+		return "docker compose logs " + unit
+	}
+	return "journalctl -e -u " + unit
 }
 
 // unreadyStep is the step for a Prometheus that may read its stored data. A restart would begin that again.
@@ -124,7 +143,7 @@ func (s Stack) unreadyStep() string {
 	if s.PrometheusUnit == "" {
 		return why + "Its log shows the progress, or an error."
 	}
-	return why + "On " + s.Machine + ", `journalctl -e -u " + s.PrometheusUnit + "` shows the progress, or an error."
+	return why + s.where() + ", `" + s.logCommand(s.PrometheusUnit) + "` shows the progress, or an error."
 }
 
 // restoreStep returns the step for a file that has lost its entries. byHand is that for a file that `quorate connect` does not edit.
@@ -132,5 +151,9 @@ func (s Settings) restoreStep(file, byHand string) string {
 	if s.Stack.PrometheusUnit == "" {
 		return byHand
 	}
-	return "On " + s.Stack.Machine + ", run `" + s.Command + "`. If a tool such as Ansible writes " + file + ", give it the entries of Quorate."
+	step := s.Stack.where() + ", run `" + s.Command + "`."
+	if s.Stack.InCompose {
+		return step
+	}
+	return step + " If a tool such as Ansible writes " + file + ", give it the entries of Quorate."
 }

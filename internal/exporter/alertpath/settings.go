@@ -24,6 +24,8 @@ type Stack struct {
 	Machine  string `json:"machine"`            // its host name
 	FullName string `json:"fullName,omitempty"` // with its domain, for mail
 
+	InCompose bool `json:"inCompose,omitempty"` // the units are services of examples/compose
+
 	PrometheusUnit string `json:"prometheusUnit,omitempty"` // "" if Prometheus runs elsewhere
 	DataDir        string `json:"dataDir,omitempty"`        // of Prometheus; "" if it is unknown
 

@@ -71,11 +71,16 @@ type GrafanaSetup struct {
 	LogsIn                   bool   // Alertmanager requires a Login
 }
 
+// DataSourceLogin returns the lines that follow the URL of a data source for an Alertmanager with a Login.
+func DataSourceLogin(password string) string {
+	return "\n    basicAuth: true\n    basicAuthUser: " + secure.PagerUser + "\n    secureJsonData:\n      basicAuthPassword: " + password
+}
+
 // Provisioning returns the files of GrafanaProvisioning.
 func (g GrafanaSetup) Provisioning() (out []File, err error) {
 	login := ""
 	if g.LogsIn {
-		login = "\n    basicAuth: true\n    basicAuthUser: " + secure.PagerUser + "\n    secureJsonData:\n      basicAuthPassword: $" + grafanaVariable
+		login = DataSourceLogin("$" + grafanaVariable)
 	}
 	adapt := strings.NewReplacer(
 		"http://localhost:9090", g.Prometheus,

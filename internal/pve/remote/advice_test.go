@@ -123,7 +123,7 @@ func TestTheAdviceForAnUnknownNameIsToMakeItKnown(t *testing.T) {
 	}
 	defer c.Close()
 
-	const want = "check the name in the URL; if DNS does not have it, add it to /etc/hosts"
+	const want = "check the name in the URL; if DNS does not have it, add it to /etc/hosts, or write the IP address, as `docker run` needs"
 	if got := c.Views()[0].Failure().Repair(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -102,7 +102,7 @@ func explain(ctx context.Context, client *pve.Client, err error) *Failure {
 		f.advice = toDo(fmt.Sprintf("on a node, run `pveum acl modify / --roles PVEAuditor --users %s --tokens %s`",
 			shellquote.Word(user), shellquote.Word(token)))
 	case isUnknownName(err):
-		f.advice = toDo("check the name in the URL; if DNS does not have it, add it to /etc/hosts")
+		f.advice = toDo("check the name in the URL; if DNS does not have it, add it to /etc/hosts, or write the IP address, as `docker run` needs")
 	case request.Kind == pve.Timeout:
 		f.Cause = "no answer in time"
 		fallthrough
