@@ -165,7 +165,7 @@ func TestLabConnectBesideAnOwnPrometheus(t *testing.T) {
 			s.wantNoSecretsInTheOpen(t, output)
 			s.mustType(t, "quorate check --prometheus http://localhost:9090")
 			s.wantNoChange(t, readmeCommands(t)[1])
-			s.loseANode(t, output, tt.title)
+			s.afterConnect(t, output).loseANode(t, tt.title)
 
 			// One of the user's alerts has the name and the severity of the one that fires for pve3.
 			close(own.closed)

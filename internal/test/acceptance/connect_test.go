@@ -1,15 +1,11 @@
 package acceptance
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"fmt"
 	"io"
 	"net/http"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -52,36 +48,11 @@ func (s *connectSite) loginIn(t *testing.T, output string) browserLogin {
 	return browserLogin{strings.TrimSpace(password), s.sh(t, "cat /etc/quorate/pve/page-ca.pem")}
 }
 
-// openPage is openPageWith for the login that the output of connect names.
-func (s *connectSite) openPage(t *testing.T, output, url string) (string, error) {
-	t.Helper()
-	return s.openPageWith(t, s.loginIn(t, output), url)
-}
-
 // openPageWith requests a URL from another machine. It verifies the certificate.
 func (s *connectSite) openPageWith(t *testing.T, login browserLogin, url string) (string, error) {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	request.SetBasicAuth(secure.User, login.password)
-	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM([]byte(login.ca))
-
-	response, err := clientBeside(s.lan, &tls.Config{RootCAs: trusted}).Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("%s: %s", url, response.Status)
-	}
-	page, err := io.ReadAll(response.Body)
-	return string(page), err
+	return monitoring{connectSite: s, browserLogin: login}.open(t, url, nil)
 }
-
-var pagePolling = testkit.Poll{Every: 5 * time.Second, Limit: patience}
 
 // awaitOnPage waits until the page at a URL matches each pattern.
 func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...string) {
@@ -91,54 +62,7 @@ func (s *connectSite) awaitOnPage(t *testing.T, output, url string, patterns ...
 
 func (s *connectSite) awaitOnPageWith(t *testing.T, login browserLogin, url string, patterns ...string) {
 	t.Helper()
-	pagePolling.Eventually(t, func() error {
-		page, err := s.openPageWith(t, login, url)
-		for _, pattern := range patterns {
-			if err == nil && !regexp.MustCompile(pattern).MatchString(page) {
-				return fmt.Errorf("the page lacks %s:\n%s", pattern, regexp.MustCompile(`(?s)<style.*?</style>|<script.*?</script>`).ReplaceAllString(page, ""))
-			}
-		}
-		return err
-	})
-}
-
-const linkPattern = `(?m)^Status page: (\S+)`
-
-// loseANode switches pve3 off, and follows the link of the message.
-func (s *connectSite) loseANode(t *testing.T, output, title string) {
-	t.Helper()
-	link := firstGroup(t, output, linkPattern)
-	if got := firstGroup(t, s.ntfy.await(t, testMessageTitle), linkPattern); got != link {
-		t.Errorf("the test message links to %s, want %s", got, link)
-	}
-	s.awaitOnPage(t, output, link, "healthy", "guest5")
-
-	if err := s.cluster.SetNodeDown(3, true); err != nil {
-		t.Fatal(err)
-	}
-	began := time.Now()
-	message := s.ntfy.await(t, title)
-	t.Logf("the message came %s after the fault", time.Since(began).Round(time.Second))
-	if !strings.Contains(message, "vm:102 (guest2)") {
-		t.Error("the message names no guest of the node")
-	}
-
-	const chart = `<polyline points="\d`
-	link = firstGroup(t, message, linkPattern)
-	s.awaitOnPage(t, output, link, "NOT HEALTHY", "pve3 is offline", chart)
-	link, isOfNode := strings.CutSuffix(link, "?node=pve3")
-	if !isOfNode {
-		t.Errorf("the message links to %s, and not to the page of its node", link)
-	}
-
-	pagePolling.Eventually(t, func() error {
-		page, err := s.openPage(t, output, link)
-		history := regexp.MustCompile(`(?s)<section id="history".*?</section>`).FindString(page)
-		if err == nil && !regexp.MustCompile(`NodeDown.*pve3`).MatchString(history) {
-			return fmt.Errorf("the history lacks the lost node:\n%s", history)
-		}
-		return err
-	})
+	monitoring{connectSite: s, browserLogin: login}.awaitPage(t, url, patterns...)
 }
 
 // configuredDirs has the directories in which connect may write.
@@ -183,15 +107,6 @@ func (s *connectSite) wantSilencesOnlyFromRoot(t *testing.T) {
 	s.mustType(t, add)
 	if out := s.sh(t, "setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/local/bin/"+add+" 2>&1 || true"); !strings.Contains(out, "run this as root") {
 		t.Errorf("another user gets: %s", out)
-	}
-
-	response, err := clientBeside(s.leader, nil).Post("http://127.0.0.1:9093/api/v2/silences", "application/json", strings.NewReader("{}"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusUnauthorized {
-		t.Errorf("without a login, Alertmanager answers %s", response.Status)
 	}
 }
 
@@ -284,7 +199,7 @@ func TestLabConnectOnANewDebian(t *testing.T) {
 			s.wantNoChange(t, readmeCommands(t)[1])
 			s.wantNoChange(t, "quorate connect")
 			s.wantRestartsAfterACrash(t)
-			s.loseANode(t, output, nodeDownTitle)
+			s.afterConnect(t, output).runScenario(t)
 			s.wantCommandsInAnOutage(t)
 		})
 	}

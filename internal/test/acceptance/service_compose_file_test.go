@@ -2,7 +2,9 @@ package acceptance
 
 import (
 	"cmp"
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -20,6 +22,7 @@ const composeDir = examplesDir + "/compose"
 type composeFile struct {
 	Services map[string]composeService
 	Secrets  map[string]struct{ Environment string }
+	Configs  map[string]struct{ Content string }
 	Volumes  map[string]struct{}
 }
 
@@ -28,6 +31,7 @@ type composeService struct {
 	WorkingDir          string `yaml:"working_dir"`
 	NetworkMode         string `yaml:"network_mode"`
 	Secrets, Volumes    []string
+	Configs             []struct{ Source, Target string }
 	Environment         map[string]string
 }
 
@@ -52,14 +56,15 @@ func envValues(text string) map[string]string {
 // root file system, and each port is replaced by a free one.
 type bareCompose struct {
 	composeFile
-	env   map[string]string
-	ports *strings.Replacer
-	bin   string // has the programs, under their names in the images
+	env     map[string]string
+	ports   *strings.Replacer
+	bin     string // has the programs, under their names in the images
+	volumes string // has a directory for each
 }
 
 func newBareCompose(t *testing.T, env string) bareCompose {
 	t.Helper()
-	c := bareCompose{composeFile: readComposeFile(t), env: envValues(env), bin: t.TempDir()}
+	c := bareCompose{composeFile: readComposeFile(t), env: envValues(env), bin: t.TempDir(), volumes: t.TempDir()}
 
 	var pairs []string
 	for _, port := range []string{"9921", "9090", "9093"} {
@@ -69,6 +74,7 @@ func newBareCompose(t *testing.T, env string) bareCompose {
 	c.ports = strings.NewReplacer(pairs...)
 
 	for service, path := range map[string]string{
+		"prepare":      program(t),
 		"exporter":     program(t),
 		"prometheus":   testkit.Program(t, "prometheus", "prometheus"),
 		"alertmanager": testkit.Program(t, "prometheus-alertmanager", "prometheus-alertmanager"),
@@ -80,15 +86,45 @@ func newBareCompose(t *testing.T, env string) bareCompose {
 	return c
 }
 
+// prepare runs that service to its end, with the real ports. Then it gives the written files the ports and the pace of the test.
+func (c bareCompose) prepare(t *testing.T) {
+	t.Helper()
+	root, argv, env := c.create(t, "prepare")
+	cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
+	cmd.Dir = root + c.Services["prepare"].WorkingDir
+	cmd.Env = env
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	files, _ := filepath.Glob(c.volumes + "/*/*.*") // the pattern is valid
+	for _, path := range files {
+		data, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := c.ports.Replace(string(data))
+		if extension := filepath.Ext(path); extension == ".yml" || extension == ".yaml" {
+			text = paced(t, text)
+		}
+		writeBelow(t, path, text)
+	}
+}
+
 // start runs a service until the end of the test.
 func (c bareCompose) start(t *testing.T, name string) {
 	t.Helper()
-	root, argv, env := c.prepare(t, name)
+	root, argv, env := c.create(t, name)
+	for _, words := range [][]string{argv, env} {
+		for i, word := range words {
+			words[i] = c.ports.Replace(word)
+		}
+	}
 	startInDir(t, root+c.Services[name].WorkingDir, argv, env...)
 }
 
-// prepare writes the files of a service, and returns their directory, its command and its environment.
-func (c bareCompose) prepare(t *testing.T, name string) (root string, argv, env []string) {
+// create writes the files of a service, and returns their directory, its command and its environment.
+func (c bareCompose) create(t *testing.T, name string) (root string, argv, env []string) {
 	t.Helper()
 	service := c.Services[name]
 	if service.NetworkMode != "host" {
@@ -102,12 +138,12 @@ func (c bareCompose) prepare(t *testing.T, name string) (root string, argv, env 
 	}
 	argv = slices.Clone(entrypoint)
 	for _, argument := range service.Command {
-		argv = append(argv, c.ports.Replace(belowRoot(root, c.interpolate(argument))))
+		argv = append(argv, belowRoot(root, c.interpolate(argument)))
 	}
 
 	env = []string{"PATH=" + c.bin + ":" + os.Getenv("PATH")}
 	for variable, value := range service.Environment {
-		env = append(env, variable+"="+c.interpolate(value))
+		env = append(env, variable+"="+belowRoot(root, c.interpolate(value)))
 	}
 	return root, argv, env
 }
@@ -124,19 +160,20 @@ func (c bareCompose) interpolate(argument string) string {
 	})
 }
 
-// mount returns a new directory with the volumes and the secrets of a service.
+// mount returns a new directory with the volumes, the secrets and the configs of a service.
 func (c bareCompose) mount(t *testing.T, service composeService) (root string) {
 	t.Helper()
 	root = t.TempDir()
-	makeDir(t, root+"/tmp")
-
 	for _, volume := range service.Volumes {
 		parts := strings.Split(volume, ":")
-		source, target := parts[0], root+parts[1]
-		if _, isNamed := c.Volumes[source]; isNamed {
-			makeDir(t, target)
-		} else {
-			c.put(t, target, readExample(t, "compose/"+source))
+		source, err := filepath.Abs(filepath.Join(composeDir, parts[0]))
+		if _, isNamed := c.Volumes[parts[0]]; isNamed {
+			source = filepath.Join(c.volumes, parts[0])
+			makeDir(t, source)
+		}
+		makeDir(t, filepath.Dir(root+parts[1]))
+		if err := errors.Join(err, os.Symlink(source, root+parts[1])); err != nil {
+			t.Fatal(err)
 		}
 	}
 
@@ -145,16 +182,10 @@ func (c bareCompose) mount(t *testing.T, service composeService) (root string) {
 		if !isSet {
 			t.Fatalf("env.example has no variable for the secret %s", name)
 		}
-		c.put(t, root+"/run/secrets/"+name, strings.ReplaceAll(value, "templates: [/", "templates: ["+root+"/"))
+		writeBelow(t, root+"/run/secrets/"+name, value)
+	}
+	for _, config := range service.Configs {
+		writeBelow(t, root+config.Target, c.interpolate(c.Configs[config.Source].Content))
 	}
 	return root
-}
-
-// put writes a file of a service. A YAML file gets the pace and the ports of the test.
-func (c bareCompose) put(t *testing.T, path, text string) {
-	t.Helper()
-	if extension := filepath.Ext(path); extension == ".yml" || extension == ".yaml" {
-		text = paced(t, c.ports.Replace(text))
-	}
-	writeBelow(t, path, text)
 }
