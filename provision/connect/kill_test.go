@@ -85,7 +85,7 @@ func eachCut(t *testing.T, command func(*Run, context.Context) (int, error), pre
 		name         string
 		cut          cut
 		most, sample int // more points than any run has; how many of them CI tries
-	}{{"change", afterChange, 45, 4}, {"systemctl", atSystemctl, 5, 2}, {"request", afterRequest, 5, 2}} {
+	}{{"change", afterChange, 45, 4}, {"systemctl", atSystemctl, 6, 2}, {"request", afterRequest, 5, 2}} {
 		var points []int
 		for n := range kind.most {
 			points = append(points, n+1)
@@ -182,6 +182,37 @@ func TestARemovalAfterAKillLeavesNothing(t *testing.T) {
 			empty := w.files("/")
 			w.connect(w.host(1))
 			return wantEmpty(w, empty)
+		})
+	})
+}
+
+func TestAKillCostsNoOtherClusterItsLoginOrItsCA(t *testing.T) {
+	testkit.Slow(t)
+	t.Run("in the upgrade", func(t *testing.T) {
+		eachCut(t, (*Run).Connect, func(w *world) func() {
+			w.connect(w.host(1))
+			w.connectAnother("north")
+			ca := w.asReleased("north")
+			return func() {
+				w.connect("")
+				w.wantLinks("north", w.read("/etc/quorate/pve/password"), "lab1")
+				w.wantTrusted(ca, w.portOf("north"))
+				w.wantTrusted(w.read("/etc/quorate/pve/page-ca.pem"), w.port, w.portOf("north"))
+			}
+		})
+	})
+	t.Run("in the removal of the first", func(t *testing.T) {
+		eachCut(t, (*Run).Remove, func(w *world) func() {
+			w.connect(w.host(1))
+			w.connectAnother("north")
+			password, ca := w.read("/etc/quorate/pve/password"), w.read("/etc/quorate/pve/page-ca.pem")
+			return func() {
+				if w.Exists(instance{name: "pve"}.recordFile()) {
+					w.remove(w.host(1))
+				}
+				w.wantLinks("north", password)
+				w.wantTrusted(ca, w.portOf("north"))
+			}
 		})
 	})
 }
