@@ -3,6 +3,7 @@ package acceptance
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -61,7 +62,8 @@ func TestLabUpgradeOfATokenLosesNoAlert(t *testing.T) {
 			s.cluster.KillGuest(crashesAfter)
 			box.await(t, fmt.Sprintf("CRITICAL .*vm:%d.*", crashesAfter))
 
-			wantSameAlerts(t, before, s.firingSince(t))
+			after := s.firingSince(t)
+			wantSameAlerts(t, withoutBackupFailed(t, before, after), after)
 			box.wantNoEnd(t)
 			checkSettings()
 		})
@@ -189,6 +191,21 @@ func wantSameAlerts(t *testing.T, before, after map[string]time.Time) {
 			t.Errorf("%s was active since %s, and now since %s", alert, since, after[alert])
 		}
 	}
+}
+
+// withoutBackupFailed returns the alerts before the upgrade without BackupFailed, which has no guest among its labels in 0.15.0. As
+// docs/upgrade.md says, it begins again with that guest.
+func withoutBackupFailed(t *testing.T, before, after map[string]time.Time) map[string]time.Time {
+	t.Helper()
+	const backup = "map[alertname:BackupFailed cluster:home "
+	isOfGuest := func(alert string) bool { return strings.HasPrefix(alert, backup+"id:qemu/100 ") }
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(after)), isOfGuest) {
+		t.Error("the failed backup of vm:100 is no longer reported")
+	}
+
+	others := maps.Clone(before)
+	delete(others, backup+"node:pve1 severity:warning subject:backups]")
+	return others
 }
 
 // upgradeByHand takes the steps of docs/upgrade.md after `make install`.

@@ -70,7 +70,7 @@ func (m *usedMachine) settings(t *testing.T) string {
 	return m.sh(t, `cd /etc/quorate
 sha256sum */alerts.yaml */password */token */ca.pem /etc/prometheus/*.password
 grep -v '^#' */flags
-grep web-team /etc/prometheus/alertmanager.yml`) + firstGroup(t, m.getLocally(t, "9093/api/v2/silences?filter=cluster%3Dnorth"), `(.*qemu/104.*)`)
+grep web-team /etc/prometheus/alertmanager.yml`) + firstGroup(t, m.getLocally(t, "9093/api/v2/silences?filter=cluster%3Dnorth"), `(\{"id":[^]]*"104-)`)
 }
 
 // A browserLogin has the password and the CA of one page.
@@ -106,9 +106,10 @@ func (m *usedMachine) beforeUpgrade(t *testing.T, box *mailbox) (check func()) {
 		beats := m.beats.Load()
 		polling.Until(t, "a heartbeat, and the team's message", func() bool { return m.beats.Load() > beats && m.teamGets.Load() > 0 })
 
+		const excuses = `id="excuses".*\n<div>.*`
 		const lostNode = `(?s)<section id="history".*NodeDown.*pve3`
-		m.awaitOnPageWith(t, home, homePage, "home: NOT HEALTHY", "StorageNearFull.*91", lostNode)
-		m.awaitOnPageWith(t, north, northPage, "north: NOT HEALTHY", "StorageNearFull.*92", lostNode)
+		m.awaitOnPageWith(t, home, homePage, "home: NOT HEALTHY", excuses+"91", lostNode)
+		m.awaitOnPageWith(t, north, northPage, "north: NOT HEALTHY", excuses+"92", lostNode)
 		shared := m.loginOf(t, "pve")
 		m.awaitOnPageWith(t, shared, homePage, linkTo(northPage, "north:</b> NOT HEALTHY"))
 		m.awaitOnPageWith(t, shared, northPage+"?node=pve3", linkTo(homePage, "home:</b> NOT HEALTHY"))
