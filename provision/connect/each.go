@@ -33,8 +33,29 @@ func (r *Run) connect(ctx context.Context) error {
 			r.report(i.unit() + " was set up by hand, and is left out. `quorate connect --name " + i.name + "` takes it over.")
 		}
 	}
-	slices.SortFunc(ours, func(a, b instance) int { return a.record.Port - b.record.Port })
+	if ours, err = r.stoppedFirst(ctx, ours); err != nil {
+		return err
+	}
+	r.isForAll = true
 	return r.connectEach(ctx, ours)
+}
+
+// stoppedFirst sorts instances by their ports. Those that do not run come first, because the checks of each cluster fail for a dead exporter.
+func (r *Run) stoppedFirst(ctx context.Context, all []instance) ([]instance, error) {
+	slices.SortFunc(all, func(a, b instance) int { return a.record.Port - b.record.Port })
+	var stopped, running []instance
+	for _, i := range all {
+		unit, err := r.Machine.Unit(ctx, i.unit())
+		if err != nil {
+			return nil, err
+		}
+		if unit.Active {
+			running = append(running, i)
+		} else {
+			stopped = append(stopped, i)
+		}
+	}
+	return append(stopped, running...), nil
 }
 
 // isForOneCluster reports whether an argument names a cluster, or can be right for only one.

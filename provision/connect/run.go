@@ -63,6 +63,7 @@ type Run struct {
 	fleet   *nodes.Fleet // nil before the login over SSH
 	touched bool         // the run may have changed something
 
+	isForAll   bool // the run sets up each cluster, one after the other
 	isDeclined bool // a plan was not confirmed
 }
 

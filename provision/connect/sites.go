@@ -27,7 +27,7 @@ type site struct {
 	instance
 	sites.Site
 	page secure.Page
-	isOn bool // its user has not turned it off
+	isOn bool // the run keeps it running
 }
 
 // An installation has what the instances of a machine share.
@@ -64,7 +64,12 @@ func (r *Run) readInstallation(ctx context.Context, all []instance) (in installa
 		if err != nil {
 			return in, err
 		}
-		s.isOn = unit.Active && unit.Enabled
+
+		// A run for all clusters enables each unit. On a restored machine, the checks of Prometheus need that before its turn.
+		s.isOn = r.isForAll
+		if unit.Enabled {
+			s.isOn = unit.Active
+		}
 		in.sites = append(in.sites, s)
 	}
 

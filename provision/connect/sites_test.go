@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/provision/connect/machine"
 )
 
 // connectAnother adds a cluster with two nodes.
@@ -155,6 +156,23 @@ func TestOneRunUpgradesAllExportersAlsoIfAClusterIsOff(t *testing.T) {
 			t.Errorf("%s has changed", path)
 		}
 	}
+}
+
+func TestEachExporterRunsBeforeTheFirstClusterIsChecked(t *testing.T) {
+	w := newWorld(t)
+	w.connect(w.host(1))
+	w.connectAnother("north")
+	firstPlan := func() string {
+		plan, _, _ := strings.Cut(w.connect(""), "Cluster 2 of 2")
+		return plan
+	}
+
+	w.SetUnit("quorate@north", machine.UnitState{Exists: true, Enabled: true})
+	wantText(t, firstPlan(), "start quorate@north")
+
+	w.SetUnit("quorate@pve", machine.UnitState{})
+	w.SetUnit("quorate@north", machine.UnitState{})
+	wantText(t, firstPlan(), "enable and start quorate@pve", "enable and start quorate@north")
 }
 
 func TestAPlanThatIsNotConfirmedEndsTheRunForAllClusters(t *testing.T) {
