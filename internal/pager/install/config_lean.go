@@ -12,6 +12,7 @@ import (
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/prom"
 	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/glob"
 	"github.com/quorate/quorate/internal/text/metricname"
@@ -33,6 +34,7 @@ func readByCommands() []string {
 		metricname.PagerFileLostTimestamp,
 		metricname.GuestStopTimestamp,
 		metricname.QEMUMigrationRAMTransferredBytes,
+		prom.ExporterIDMetric,
 	})
 }
 
