@@ -22,3 +22,15 @@ var core embed.FS
 
 // Core returns the core alerts: a short alternative to the Rules.
 func Core() fs.FS { return core }
+
+// TeamsFile is the name of the only file in Teams.
+const TeamsFile = "core-teams.yaml"
+
+// TeamsAlert is the name of the only alert in Teams. It is no fault of its own, but repeats another alert for one guest.
+const TeamsAlert = "GuestAffected"
+
+//go:embed core-teams.yaml
+var teams embed.FS
+
+// Teams returns the addition to the Core that is loaded only if a team has an address.
+func Teams() fs.FS { return teams }

@@ -53,6 +53,7 @@ type AlertScrape struct {
 	readsNoNode bool                // ClusterUnreachable reports that
 	lacksPBS    bool                // no node can use the backup storages that are not read; StorageUnavailable reports that
 	failing     map[string][]string // by source: the nodes that keep it down, for an exporter that is not on a node
+	teams       teamFacts
 }
 
 // NewAlertScrape reads the guests and nodes in the whole metrics of a scrape, which a Reduction may then remove.
@@ -70,6 +71,7 @@ func NewAlertScrape(now time.Time, f MetricSet, settings normal.Settings, owners
 	for s := range f.Each(sourceNodeFailed.Name) {
 		a.failing[s.Label("source")] = append(a.failing[s.Label("source")], s.Label("node"))
 	}
+	a.teams = f.teamFacts(a.self)
 	owners.observe(now, f)
 	return a
 }
@@ -108,6 +110,7 @@ func (a AlertScrape) AddTo(m *Metrics, f MetricSet) {
 		}
 	}
 	a.addExcusesForPrometheus(m)
+	a.addTeamFacts(m)
 	if mistake := a.settings.Mistake; mistake.Text != "" {
 		m.Add(alertsFileMistake, float64(mistake.Line))
 	}

@@ -456,7 +456,9 @@ var (
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
 	own := []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
-	return slices.Concat(own, coreFamilies(), []*Family{alertValue, alertLimit, alertFault, alertExcused, alertsFileMistake, alertsFileRuleKey})
+	return slices.Concat(own, coreFamilies(), []*Family{
+		alertValue, alertLimit, alertFault, alertExcused, alertsFileMistake, alertsFileRuleKey, guestHit, guestOwner,
+	})
 }
 
 // addStatus adds the quorate_source_* metrics of a source. It adds nothing for a source that this machine does not have, because

@@ -1,7 +1,8 @@
 package dashboards
 
 // hasSubject matches the alerts of both sets of rules, also if a user has changed the label. Most alerts of other projects lack it.
-const hasSubject = `subject!=""`
+// The alert for teams only repeats another one.
+const hasSubject = `subject!="", alertname!="GuestAffected"`
 
 const (
 	// ourAlerts has the pending and the firing alerts.

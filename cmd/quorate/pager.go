@@ -199,7 +199,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		}
 
 		log := slog.New(slog.NewTextHandler(stderr, nil))
-		to := notify.ParseInstalled(string(text))
+		to := notify.WithoutTeams(notify.ParseInstalled(string(text)))
 		for _, a := range to {
 			if a.Problem() != "" {
 				log.Error("an address gets no messages", "err", a.Problem())

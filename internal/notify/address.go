@@ -21,6 +21,8 @@ type Address struct {
 	For string // which messages it gets: page, day or heartbeat; "" means both page and day
 	URL string // can contain a password, so it is never shown
 
+	Team Team // limits the messages to the guests of a team
+
 	// problem says why a line of an installed notify file cannot be used. It is "" for a valid line. If problem is set, URL is not
 	// validated, and can hold any part of that line.
 	problem string
@@ -30,13 +32,21 @@ type Address struct {
 func (a Address) Problem() string { return a.problem }
 
 // Same reports whether two addresses have the same URL and get the same messages.
-func (a Address) Same(b Address) bool { return a.For == b.For && a.URL == b.URL }
+func (a Address) Same(b Address) bool { return a.For == b.For && a.URL == b.URL && a.Team == b.Team }
+
+// Line returns the line of the address in a notify file.
+func (a Address) Line() string {
+	return strings.TrimSpace(strings.TrimSpace(a.For+" "+a.Team.String()) + " " + a.URL)
+}
 
 // IsHeartbeat reports whether the address gets the heartbeat, and no messages.
 func (a Address) IsHeartbeat() bool { return a.For == pager.HeartbeatReceiver }
 
-// Receivers returns the names of the Alertmanager receivers whose alerts go to the address.
+// Receivers returns the names of the Alertmanager receivers whose alerts all go to the address. That of a team has none.
 func (a Address) Receivers() []string {
+	if a.IsForTeam() {
+		return nil
+	}
 	if a.For == "" {
 		return []string{pager.PageReceiver, pager.DayReceiver}
 	}
@@ -80,7 +90,7 @@ func (a Address) Split() []Address {
 	if a.problem == "" && a.isMail() {
 		var out []Address
 		for one := range strings.SplitSeq(a.URL, ",") {
-			out = append(out, Address{For: a.For, URL: one})
+			out = append(out, Address{For: a.For, Team: a.Team, URL: one})
 		}
 		return out
 	}
@@ -100,7 +110,7 @@ func (a Address) Split() []Address {
 		for _, one := range recipients {
 			query.Set(key, one)
 			u.RawQuery = query.Encode()
-			out = append(out, Address{For: a.For, URL: u.String()})
+			out = append(out, Address{For: a.For, Team: a.Team, URL: u.String()})
 		}
 		return out
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 // ParseNotify parses a notify file. Each line has one address: a shoutrrr URL, or e-mail addresses separated by commas. The word `page`,
-// `day` or `heartbeat` before an address restricts it to those messages. An error has the number of the line, but not the address, which
-// can be secret.
+// `day` or `heartbeat` before an address restricts it to those messages, and a word such as `tag:web` to the guests of a [Team]. An error
+// has the number of the line, but not the address, which can be secret.
 func ParseNotify(text string) ([]Address, error) {
 	var out []Address
 	for n, line := range textfile.Lines([]byte(text)) {
@@ -63,13 +63,7 @@ func parseInstalledLine(number int, line string) Address {
 
 // parseLine parses one line of a notify file, as textfile.Lines returns it. Even with an error, it returns what it has read of the address.
 func parseLine(line string) (Address, error) {
-	var a Address
-	words := strings.Fields(textfile.Unquote(line))
-	prefixes := []string{pager.PageReceiver, pager.DayReceiver, pager.HeartbeatReceiver}
-	if len(words) > 1 && slices.Contains(prefixes, strings.ToLower(words[0])) {
-		a.For = strings.ToLower(words[0])
-		words = words[1:]
-	}
+	a, words, prefixErr := cutPrefixes(strings.Fields(textfile.Unquote(line)))
 	a.URL = textfile.Unquote(strings.Join(words, " "))
 
 	if cause := textfile.Cause(a.withoutFreeText()); cause != "" {
@@ -78,8 +72,11 @@ func parseLine(line string) (Address, error) {
 	if strings.HasPrefix(line, "```") {
 		return a, errors.New("the line belongs to Markdown: remove it")
 	}
+	if prefixErr != nil {
+		return a, prefixErr
+	}
 	if len(words) != 1 {
-		return a, errors.New("write one address in a line; only page, day or heartbeat may stand before it")
+		return a, errors.New("write one address in a line; only page, day, heartbeat, tag:TAG or pool:POOL may stand before it")
 	}
 	if a.isMail() && strings.ContainsFunc(a.URL, isInvalidInMail) {
 		at := strings.IndexFunc(a.URL, isInvalidInMail)
@@ -94,6 +91,28 @@ func parseLine(line string) (Address, error) {
 		a.URL = strings.ReplaceAll(strings.TrimSuffix(a.URL, "."), ".,", ",")
 	}
 	return a, a.check()
+}
+
+// cutPrefixes reads the words before the address of a line, and returns the others.
+func cutPrefixes(words []string) (a Address, rest []string, err error) {
+	receivers := []string{pager.PageReceiver, pager.DayReceiver, pager.HeartbeatReceiver}
+	for ; len(words) > 0; words = words[1:] {
+		switch word := words[0]; {
+		case len(words) > 1 && a.For == "" && slices.Contains(receivers, strings.ToLower(word)):
+			a.For = strings.ToLower(word)
+		case !isTeamWord(word) && a.IsForTeam() && a.IsHeartbeat():
+			return a, words, errors.New("the heartbeat belongs to no team: remove the tag or the pool")
+		case !isTeamWord(word):
+			return a, words, nil
+		case a.IsForTeam():
+			return a, words, errors.New("a line has one tag or one pool: repeat the address in a line for each")
+		default:
+			if a.Team, err = parseTeam(word); err != nil {
+				return a, words, err
+			}
+		}
+	}
+	return a, nil, errors.New("the line has no address: write it after the team, as in tag:web ADDRESS")
 }
 
 // freeTextOptions matches the options of an address whose values are free text, such as a title or the name of a channel.
@@ -128,7 +147,7 @@ func (a Address) Upgraded() Address {
 	oldOptions := url.Values{"from": {from}, "to": {to}, "auth": {"None"}, "encryption": {"None"}, "starttls": {"No"}}
 	isOldForm := a.URL == "smtp://127.0.0.1:25/?"+oldOptions.Encode() && strings.HasPrefix(from, "quorate@")
 
-	plain := Address{For: a.For, URL: to}
+	plain := Address{For: a.For, Team: a.Team, URL: to}
 	if isOldForm && plain.isMail() && plain.check() == nil {
 		return plain
 	}
@@ -158,9 +177,18 @@ func Addresses(entries []string, heartbeat string, read func(path string) ([]byt
 
 // readEntry returns the addresses that one value of --notify stands for.
 func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address, error) {
-	isTopic := strings.HasPrefix(entry, "ntfy://") && !strings.Contains(entry, "@")
-	isMail := strings.Contains(entry, "@") && !strings.ContainsAny(entry, ":/")
-	kind := Address{URL: entry}.Kind()
+	address := entry
+	if words := strings.Fields(entry); slices.ContainsFunc(words, isTeamWord) {
+		_, rest, err := cutPrefixes(words)
+		if err != nil {
+			return nil, err
+		}
+		address = strings.Join(rest, " ")
+	}
+
+	isTopic := strings.HasPrefix(address, "ntfy://") && !strings.Contains(address, "@")
+	isMail := strings.Contains(address, "@") && !strings.ContainsAny(address, ":/")
+	kind := Address{URL: address}.Kind()
 	switch {
 	case isTopic, isMail:
 		all, err := ParseNotify(entry)
@@ -174,8 +202,8 @@ func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address,
 			return nil, fmt.Errorf("%s: not an address", entry)
 		}
 		return all, nil
-	case strings.HasPrefix(entry, "https://") && kind != "teams", strings.HasPrefix(entry, "http://"):
-		return nil, Address{URL: entry}.check()
+	case strings.HasPrefix(address, "https://") && kind != "teams", strings.HasPrefix(address, "http://"):
+		return nil, Address{URL: address}.check()
 	case strings.Contains(entry, "://"):
 		return nil, fmt.Errorf("an address of %s can contain a secret: write it into a file with mode 600, and use --notify FILE", kind)
 	}
@@ -199,7 +227,7 @@ func Text(all []Address) []byte {
 	var b strings.Builder
 	b.WriteString(pager.FileHeader)
 	for _, a := range all {
-		fmt.Fprintf(&b, "%s\n", strings.TrimSpace(a.For+" "+a.URL))
+		fmt.Fprintf(&b, "%s\n", a.Line())
 	}
 	return []byte(b.String())
 }

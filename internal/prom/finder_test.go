@@ -33,6 +33,7 @@ const fromAlertmanager = `[
 	{"labels":{"alertname":"CephMonDown","severity":"warning","ceph_daemon":"mon.pve3"},"startsAt":"1970-01-01T00:20:00Z",
 	 "annotations":{"summary":"A monitor is down"},"status":{"inhibitedBy":["b"]}},
 	{"labels":{"alertname":"Heartbeat","severity":"info"}},
+	{"labels":{"alertname":"GuestAffected","severity":"critical","subject":"guests","id":"qemu/100"}},
 	{"labels":{"alertname":"PagerTest","severity":"critical"}}]`
 
 // pagerWith returns a pager with two answers. An empty one stands for a program that does not run.

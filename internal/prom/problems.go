@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/forecast"
@@ -340,11 +341,11 @@ func compareAlerts(a, b cluster.Alert) int {
 	)
 }
 
-// isNoProblem reports whether an alert describes no fault: a test, a notice about a planned shutdown or start, or an alert that is neither
-// critical nor a warning, such as the heartbeat.
+// isNoProblem reports whether an alert describes no fault: a test, a notice about a planned shutdown or start, the copy of an alert for a
+// team, or an alert that is neither critical nor a warning, such as the heartbeat.
 func isNoProblem(a cluster.Alert) bool {
 	switch a.Code {
-	case pager.TestAlert, pager.ShutdownAlert:
+	case pager.TestAlert, pager.ShutdownAlert, alerts.TeamsAlert:
 		return true
 	case pager.StartedAlert:
 		return a.Severity != cluster.Critical

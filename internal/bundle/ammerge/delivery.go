@@ -75,31 +75,34 @@ func (d *Delivery) entries(theirs config, loaded []alert, isCore bool) (e entrie
 		return e, err
 	}
 
+	if d.hasTeams() && !isCore {
+		return e, errors.New("the full set of rules cannot send to a team: remove each line with tag: or pool:, " +
+			"or write the bundle again with --rules core")
+	}
+	if err := d.addTeams(&e, theirs, example, loaded); err != nil {
+		return e, err
+	}
+
 	for _, severity := range []string{"critical", "warning"} {
-		b := receiverBuilder{
-			Delivery:   d,
-			example:    example.receiver("admin"),
-			global:     yamledit.Get(theirs.root, "global"),
-			isCritical: severity == "critical",
-			receiver:   &yaml.Node{Kind: yaml.MappingNode},
-		}
-		if err := b.addAddresses(); err != nil {
+		receiver, err := d.newReceiver(d.Addresses, severity, theirs, example)
+		if err != nil {
 			return e, err
 		}
-		if len(b.receiver.Content) == 0 {
+		if len(receiver.Content) == 0 {
 			continue
 		}
 
+		isCritical := severity == "critical"
 		name := receiverPrefix + severity
 		route := severityRoute(name, severity, loaded)
 		copyTimes(route, example.route.Find(alert{"severity": severity})[0])
-		if b.isCritical {
+		if isCritical {
 			yamledit.Set(route, "routes", yamledit.Sequence(testRoute(name)))
 		}
-		e.add(b.receiver, name)
+		e.add(receiver, name)
 		own := ownRulesRoute(name, severity)
 		copyTimes(own, example.route.Find(alert{"severity": severity})[0])
-		if b.isCritical && !isCore { // the full set also inhibits critical alerts
+		if isCritical && !isCore { // the full set also inhibits critical alerts
 			setText(route, "group_wait", minGroupWait.String())
 		}
 		e.routes = append(e.routes, route, own)

@@ -34,27 +34,39 @@ type receiverBuilder struct {
 	receiver   *yaml.Node
 }
 
-func (b receiverBuilder) addAddresses() error {
-	own := pager.DayReceiver
-	if b.isCritical {
-		own = pager.PageReceiver
+// messagesOf returns the word by which a notify file limits an address to a severity.
+func messagesOf(severity string) string {
+	if severity == "critical" {
+		return pager.PageReceiver
+	}
+	return pager.DayReceiver
+}
+
+// newReceiver returns a receiver without a name for those of the addresses that get all alerts of a severity. It is empty if none does.
+func (d *Delivery) newReceiver(addresses []notify.Address, severity string, theirs, example config) (*yaml.Node, error) {
+	b := receiverBuilder{
+		Delivery:   d,
+		example:    example.receiver("admin"),
+		global:     yamledit.Get(theirs.root, "global"),
+		isCritical: severity == "critical",
+		receiver:   &yaml.Node{Kind: yaml.MappingNode},
 	}
 
-	for _, a := range b.Addresses {
-		if a.For != "" && a.For != own {
+	for _, a := range addresses {
+		if !slices.Contains(a.Receivers(), messagesOf(severity)) {
 			continue
 		}
 		endpoints, err := a.Endpoints()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, e := range endpoints {
 			if err := b.addEndpoint(e); err != nil {
-				return err
+				return nil, err
 			}
 		}
 	}
-	return nil
+	return b.receiver, nil
 }
 
 func (b receiverBuilder) addEndpoint(e notify.Endpoint) error {

@@ -31,6 +31,8 @@ type Result struct {
 
 	Templates []string // the files that Text lists, as keys of amtemplate.Files
 	IsSilent  bool     // no route sends Quorate's critical alerts to a real address
+
+	NeedsLastRoute bool // Text must not be used before the user has followed LastRouteAdvice
 }
 
 // A config is a parsed alertmanager.yml. readConfig leaves out the blocks that Quorate has added.
@@ -120,6 +122,13 @@ func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 
 	if choice.Sender.Ours, err = rulesIn(ruleSet); err != nil {
 		return nil, err
+	}
+	if choice.Delivery.hasTeams() {
+		forTeams, err := rulesIn(alerts.Teams())
+		if err != nil {
+			return nil, err
+		}
+		choice.Sender.Ours = append(choice.Sender.Ours, forTeams...)
 	}
 	if r.Losses, err = choice.Sender.Losses(theirs.root); err != nil {
 		return nil, err
@@ -220,18 +229,20 @@ func (r *Result) describe(example config, all []alert, choice Choice) error {
 	if err != nil {
 		return err
 	}
+	withoutTeamRoutes(tree)
 	merged := config{root, tree}
 
 	r.describeRoutes(merged, all, "critical", choice)
 	r.describeRoutes(merged, all, "warning", choice)
 	r.IsSilent = !slices.ContainsFunc(merged.possibleRoutes(withSeverity(all, "critical")), merged.isReal)
+	r.NeedsLastRoute = choice.Delivery.losesDefaultReceiver(merged, all)
 	waits := example
 	if choice.Core {
 		if waits, err = readFirstExample(); err != nil {
 			return err
 		}
 	}
-	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, waits, all))
+	r.Warnings = slices.Concat(r.Warnings, delayWarnings(merged, all), groupWaitWarnings(merged, waits, all), choice.Delivery.teamWarnings(merged))
 	return nil
 }
 

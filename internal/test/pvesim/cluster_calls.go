@@ -150,6 +150,9 @@ func clusterResources(q *call) any {
 				row[key] = v
 			}
 		}
+		if g.pool != "" {
+			row["pool"] = g.pool
+		}
 		if s := all.ha.services[g.sid()]; s != nil {
 			row["hastate"] = s.state
 		}

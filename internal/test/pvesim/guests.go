@@ -23,6 +23,7 @@ type Guest struct {
 	DiskBytes   int64  // 0: no disk
 	Storage     string // of the disk; default "local"
 	Tags        string // as in the configuration: "a;b"
+	Pool        string // its resource pool
 	Lock        string // "backup", "migrate", …
 	OnBoot      bool
 	Template    bool
@@ -43,6 +44,7 @@ type guestConf struct {
 	snapshots string // their sections in the configuration file
 	cpu       float64
 	disk      int64
+	pool      string
 	used      int64 // memory; 0: half
 
 	fileSystems []FileSystem // nil: the default
@@ -120,6 +122,7 @@ func (c *Cluster) addGuest(g Guest) {
 	added := n.own().newGuest(g.VMID, n, conf)
 	added.lxc, added.cpu, added.disk = g.Container, cmp.Or(g.CPU, added.cpu), g.DiskBytes
 	added.used = g.UsedBytes
+	added.pool = g.Pool
 	if !g.Stopped && !g.Template {
 		c.startProcess(added)
 	}

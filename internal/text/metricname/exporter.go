@@ -9,5 +9,6 @@ const (
 	AlertsFileRuleKey      = "quorate_alerts_file_rule_key_info"
 	CoreMetricsVersion     = "quorate_core_metrics_version" // absent in an exporter that is too old for the core alerts
 	NodeInfo               = "quorate_node_info"            // names the node on which the exporter runs
+	GuestOwnerInfo         = "quorate_guest_owner_info"     // has the tags and the resource pool of a running guest
 	RemoteUp               = "quorate_remote_up"            // only from an exporter that is not on a node
 )

@@ -31,7 +31,10 @@ func parseFlags(entries []string, heartbeat string) ([]notify.Address, error) {
 
 func isForMessages(a notify.Address) bool { return !a.IsHeartbeat() }
 
-// chooseAddresses replaces the stored addresses for messages, or the stored heartbeat, if the flags have new ones.
+func isForAdministrator(a notify.Address) bool { return isForMessages(a) && !a.IsForTeam() }
+
+// chooseAddresses replaces the stored addresses for messages, or the stored heartbeat, if the flags have new ones. If the flags have only
+// teams, the addresses of the administrator stay.
 func (s *Stack) chooseAddresses() error {
 	given, err := parseFlags(s.settings.Notify, s.settings.Heartbeat)
 	if err != nil {
@@ -40,8 +43,11 @@ func (s *Stack) chooseAddresses() error {
 
 	stored := s.addresses()
 	all := slices.Clone(stored)
-	if slices.ContainsFunc(given, isForMessages) {
+	switch {
+	case slices.ContainsFunc(given, isForAdministrator):
 		all = slices.DeleteFunc(all, isForMessages)
+	case slices.ContainsFunc(given, notify.Address.IsForTeam):
+		all = slices.DeleteFunc(all, notify.Address.IsForTeam)
 	}
 	if slices.ContainsFunc(given, notify.Address.IsHeartbeat) || s.settings.Heartbeat == noHeartbeat {
 		all = slices.DeleteFunc(all, notify.Address.IsHeartbeat)
@@ -53,7 +59,7 @@ func (s *Stack) chooseAddresses() error {
 			a = a.WithPlainSMTP()
 		}
 		s.redact(a)
-		line := strings.TrimSpace(a.For + " " + a.URL)
+		line := a.Line()
 		switch {
 		case slices.Contains(messages, line), slices.Contains(heartbeats, line):
 		case a.IsHeartbeat():
@@ -63,6 +69,7 @@ func (s *Stack) chooseAddresses() error {
 		}
 	}
 	s.want.Addresses = append(messages, heartbeats...)
+	s.want.UntestedTeams = s.untestedTeams()
 	return nil
 }
 
@@ -103,6 +110,8 @@ func kindsOf(all []notify.Address) (kinds []string) {
 		switch {
 		case a.IsHeartbeat():
 			kind = "a heartbeat"
+		case a.IsForTeam():
+			kind = "the team " + a.Team.String()
 		case kind == "smtp":
 			kind = "mail"
 		}

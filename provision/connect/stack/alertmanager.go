@@ -47,6 +47,9 @@ func (s *Stack) planAlertmanager(ctx context.Context) ([]engine.Change, error) {
 	if merged.IsSilent {
 		return nil, errNoAddress
 	}
+	if merged.NeedsLastRoute {
+		return nil, fmt.Errorf("%s: the routes for the teams would take alerts from you: %s. Then run this command again", svc.config, ammerge.LastRouteAdvice)
+	}
 
 	writes, undo, err := s.planFiles(alertmanagerStep, templateFiles(shareDir, merged.Templates, svc.unit), svc.unit)
 	if err != nil {

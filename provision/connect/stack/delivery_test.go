@@ -82,6 +82,7 @@ quorate_source_up{source="pve"} 1
 quorate_remote_up{url="https://pve1:8006"} 1
 pve_node_info{id="node/pve1",name="pve1"} 1
 pve_cluster_info{id="cluster/pve",nodes="1"} 1
+quorate_guest_owner_info{id="qemu/100",tags="web"} 1
 pve_cluster_quorum %d
 `, collector.CoreMetricsVersion, quorum.Load())
 	}))

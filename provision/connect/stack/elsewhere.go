@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/provision/connect/machine"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -61,6 +62,13 @@ func (s *Stack) filesForPrometheus() (files []machine.File, entries string, err 
 			return nil, "", err
 		}
 		ruleFiles = append(ruleFiles, add(heartbeatFile, rule))
+	}
+	if s.hasTeams() {
+		rules, err := s.teamRules()
+		if err != nil {
+			return nil, "", err
+		}
+		ruleFiles = append(ruleFiles, add(teamsFile, rules))
 	}
 
 	var exporters []bundle.TokenExporter
@@ -123,6 +131,9 @@ func (s *Stack) instructions() (text string, err error) {
 		}
 		text += fmt.Sprintf("Add these entries to the lists of your alertmanager.yml, the routes before yours, and reload Alertmanager.\n"+
 			"%s/%s has them with their secrets.\n\n%s\n", forAlertmanager, entriesFile, withoutSecrets(entries))
+		if s.hasTeams() && !(s.administratorGets(pager.PageReceiver) && s.administratorGets(pager.DayReceiver)) {
+			text += "For the teams, also " + ammerge.LastRouteAdvice + ".\n\n"
+		}
 	}
 	return text, nil
 }

@@ -68,16 +68,18 @@ func (s *Stack) prove(ctx context.Context, isChanged bool, show func(string)) (s
 	case lacksReceivers, s.alertmanager.needsLogin():
 		return scrapes + s.testAdvice(), nil
 	case !isChanged && !s.want.NeedsTest:
-		return scrapes, nil
+		return scrapes + s.describeTeams(ctx, p), nil
 	}
 
 	request := promcheck.Request{TestAlert: s.want.NeedsTest, TestCluster: s.settings.Cluster, Integrations: s.integrationNames(), Show: show}
 	request.ScrapedSince = began
+	request.TestTeams = s.want.UntestedTeams
 	proof, err := promcheck.Prove(ctx, p, request)
 	if err != nil {
 		return "", err
 	}
 	results, isProven := s.describe(proof)
+	results += s.describeTeams(ctx, p)
 	if !isProven { // only a message can show that a repair has worked
 		err = errors.New("alerts may not reach you: repair what the lines above name, and run this command again")
 	} else if s.want.NeedsTest {
@@ -94,13 +96,17 @@ func (s *Stack) hasNewReceiver() bool {
 		return getsTest(a) && !slices.ContainsFunc(known, func(k notify.Address) bool { return getsTest(k) && k.URL == a.URL })
 	}
 	isNewToTheirRoutes := s.stored.index(s.settings) < 0 || slices.ContainsFunc(known, getsTest)
-	return slices.ContainsFunc(s.addresses(), isNew) || s.testedKinds() == nil && isNewToTheirRoutes
+	return slices.ContainsFunc(s.addresses(), isNew) || s.want.UntestedTeams != nil || s.testedKinds() == nil && isNewToTheirRoutes
 }
 
-func getsTest(a notify.Address) bool { return !a.IsHeartbeat() && a.For != pager.DayReceiver }
+// getsTest reports whether an address gets the test message of the administrator.
+func getsTest(a notify.Address) bool { return slices.Contains(a.Receivers(), pager.PageReceiver) }
 
 func (s *Stack) storeNeedsTest(needsTest bool) error {
 	s.want.NeedsTest = needsTest
+	if !needsTest {
+		s.want.UntestedTeams = nil
+	}
 	file, err := storedFile(setupFile, s.want)
 	if err != nil {
 		return err
@@ -162,7 +168,10 @@ func (s *Stack) testedKinds() []string {
 
 // integrationNames names ntfy, to which Alertmanager sends with its integration for Discord.
 func (s *Stack) integrationNames() map[string]string {
-	if kinds := s.testedKinds(); slices.Contains(kinds, "ntfy") && !slices.Contains(kinds, "discord") {
+	has := func(kind string) bool {
+		return slices.ContainsFunc(s.addresses(), func(a notify.Address) bool { return a.Kind() == kind && (getsTest(a) || a.IsForTeam()) })
+	}
+	if has("ntfy") && !has("discord") {
 		return map[string]string{"discord": "ntfy"}
 	}
 	return nil
@@ -176,6 +185,9 @@ func (s *Stack) describe(proof promcheck.Proof) (text string, isProven bool) {
 			test.Found = "sent by " + strings.Join(kinds, ", ") + ". Check that it has arrived"
 		}
 		text += "Test message: " + plaintext.Line(test.Found) + ".\n"
+	}
+	if proof.TestedTeams != nil {
+		text += "Test message: sent to " + strings.Join(proof.TestedTeams, ", ") + ". Ask whether it has arrived.\n"
 	}
 	for _, doubt := range proof.Doubts {
 		text += plaintext.Line(doubt.Found+". So "+doubt.Repair) + ".\n"
@@ -201,7 +213,7 @@ func (s *Stack) describe(proof promcheck.Proof) (text string, isProven bool) {
 	}
 	if !isProven && s.alertmanager.unit != "" {
 		text += "`journalctl -e -u " + s.alertmanager.unit + "` shows the log of Alertmanager.\n"
-		if slices.Contains(kindsOf(s.addresses()), "telegram") {
+		if slices.ContainsFunc(s.addresses(), func(a notify.Address) bool { return a.Kind() == "telegram" }) {
 			text += "Do not publish that log: it can have the token for Telegram.\n"
 		}
 	}

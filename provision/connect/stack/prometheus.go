@@ -98,17 +98,27 @@ func (s *Stack) prometheusInputs(ctx context.Context) (files []machine.File, rul
 		}
 	}
 
+	addRules := func(name string, text []byte) {
+		file := s.besideConfig(name)
+		if s.want.BundleDir != "" {
+			file = path.Join(s.want.BundleDir, "rules", name)
+		}
+		files = append(files, s.prometheusInput(file, text))
+		ruleFiles = append(ruleFiles, file)
+	}
 	if s.hasHeartbeat() {
 		rule, err := heartbeatRule()
 		if err != nil {
 			return nil, nil, nil, err
 		}
-		file := s.besideConfig(heartbeatFile)
-		if s.want.BundleDir != "" {
-			file = path.Join(s.want.BundleDir, "rules", heartbeatFile)
+		addRules(heartbeatFile, rule)
+	}
+	if s.hasTeams() && len(s.want.Clusters) > 0 {
+		rules, err := s.teamRules()
+		if err != nil {
+			return nil, nil, nil, err
 		}
-		files = append(files, s.prometheusInput(file, rule))
-		ruleFiles = append(ruleFiles, file)
+		addRules(teamsFile, rules)
 	}
 
 	for _, c := range s.want.Clusters {

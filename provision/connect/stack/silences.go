@@ -169,7 +169,8 @@ func (s *Stack) silenceSentTests(ctx context.Context) {
 	}
 
 	for _, test := range tests {
-		if !test.IsSuppressed() && slices.Equal(test.ReceiverNames(), []string{ammerge.CriticalReceiver}) {
+		isOurs := test.Labels[ammerge.TeamLabel] != "" || slices.Equal(test.ReceiverNames(), []string{ammerge.CriticalReceiver})
+		if !test.IsSuppressed() && isOurs {
 			// The label is unique, so that the next test is sent.
 			only := prom.Selector{Alert: pager.TestAlert, Labels: map[string]string{"test": test.Labels["test"]}}
 			s.silence(ctx, only, resolveDelay, "The test message was sent.")

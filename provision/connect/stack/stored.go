@@ -42,6 +42,8 @@ type setup struct {
 
 	EditsManagedFiles bool `json:"edits_managed_files,omitempty"`
 	NeedsTest         bool `json:"needs_test,omitempty"` // the next run sends a test message
+
+	UntestedTeams []string `json:"untested_teams,omitempty"` // those that get a test message too, such as tag:web
 }
 
 // A cluster is one exporter on this machine.

@@ -23,6 +23,9 @@ func pagerAddresses(o *op.Op) ([]notify.Address, error) {
 	if err != nil {
 		return nil, fmt.Errorf("addresses for alerts: %w", err)
 	}
+	if slices.ContainsFunc(given, notify.Address.IsForTeam) {
+		return nil, fmt.Errorf("addresses for alerts: %w", notify.ErrPagersHaveNoTeams)
+	}
 	hasMessages := slices.ContainsFunc(given, getsMessages)
 	hasHeartbeat := slices.ContainsFunc(given, notify.Address.IsHeartbeat)
 	if endsHeartbeat && hasHeartbeat {

@@ -30,6 +30,7 @@ type deliveryCheck struct {
 	usesBundle          bool
 	testAlert           bool
 	testCluster         string
+	testTeams           []string
 	testDescription     string
 	show                func(line string)
 	names               map[string]string // of integrations, for people

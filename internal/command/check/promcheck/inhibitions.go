@@ -68,7 +68,11 @@ func (s snapshot) sender() (sender ammerge.Sender) {
 		sender.Ours = append(sender.Ours, r.definition())
 	}
 	for _, r := range s.otherRules {
-		sender.Theirs = append(sender.Theirs, r.definition())
+		if r.Name == alerts.TeamsAlert {
+			sender.Ours = append(sender.Ours, r.definition())
+		} else {
+			sender.Theirs = append(sender.Theirs, r.definition())
+		}
 	}
 	for _, t := range s.targets {
 		sender.Clusters = append(sender.Clusters, t.cluster)

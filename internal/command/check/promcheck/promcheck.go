@@ -42,6 +42,7 @@ func Run(ctx context.Context, p prom.Client, testAlert bool, show func(line stri
 type Request struct {
 	TestAlert    bool
 	TestCluster  string            // if set, only one cluster gets a test alert: this one, or else the first
+	TestTeams    []string          // with TestAlert, each of these teams of a notify file gets one too
 	Integrations map[string]string // the names to show for integrations that send to another service
 	ScrapedSince time.Time         // each exporter with only a token must have a scrape after it; by default, after the start of the check
 	Show         func(line string)
@@ -52,6 +53,7 @@ type Proof struct {
 	check.Report
 	TargetsUp           int
 	SentTests           []check.Item
+	TestedTeams         []string
 	Doubts              []check.Item // why a message that counts as sent may not have been accepted
 	UnreadAlertmanagers int          // each has one unknown item
 }
@@ -81,6 +83,7 @@ func Prove(ctx context.Context, p prom.Client, request Request) (report Proof, _
 		usesBundle:  s.usesBundle(),
 		testAlert:   request.TestAlert,
 		testCluster: request.TestCluster,
+		testTeams:   request.TestTeams,
 		names:       request.Integrations,
 		unread:      &report.UnreadAlertmanagers,
 		show:        request.Show,
@@ -88,6 +91,11 @@ func Prove(ctx context.Context, p prom.Client, request Request) (report Proof, _
 	report.TargetsUp = len(s.targetNames(func(t target) bool { return t.Health == v1.HealthGood }))
 	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkOverlap(ctx, p),
 		s.checkAlertsFiles(ctx, p), s.checkAlertmanagers(ctx, p, delivery))
+	for _, team := range request.TestTeams {
+		if slices.ContainsFunc(report.Items, func(item check.Item) bool { return item.Name == teamTestItem(team) && item.State == check.OK }) {
+			report.TestedTeams = append(report.TestedTeams, team)
+		}
+	}
 	for _, item := range report.Items {
 		switch {
 		case item.Name == testItem && item.State == check.OK:

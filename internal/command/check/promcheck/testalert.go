@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
@@ -47,6 +48,12 @@ func (c routing) sendTestAlerts(ctx context.Context, p prom.Client, d deliveryCh
 		models = models[i : i+1]
 	}
 
+	for _, team := range d.testTeams {
+		sample := maps.Clone(models[0])
+		sample[ammerge.TeamLabel] = team
+		models = append(models, sample)
+	}
+
 	for _, sample := range models {
 		labels := maps.Clone(sample)
 		addStatusPage(ctx, p, labels)
@@ -54,6 +61,9 @@ func (c routing) sendTestAlerts(ctx context.Context, p prom.Client, d deliveryCh
 		labels["test"] = strconv.FormatInt(time.Now().Unix(), 10) // unique, so that Alertmanager does not take it for a repetition
 
 		item := c.sendTestAlert(ctx, p, labels, d)
+		if team := labels[ammerge.TeamLabel]; team != "" {
+			item.Name = teamTestItem(team)
+		}
 		items = append(items, item)
 		if item.State == check.OK {
 			kinds, _ := c.integrationsOf(labels)
@@ -62,6 +72,8 @@ func (c routing) sendTestAlerts(ctx context.Context, p prom.Client, d deliveryCh
 	}
 	return items, sentBy
 }
+
+func teamTestItem(team string) string { return testItem + " for " + team }
 
 // sendTestAlert sends one test alert, and waits until Alertmanager's counters show that each of its integrations has sent a message, or
 // that one has failed.
