@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 func TestAClusterIsHealthyOnlyWithAFreshAnswerOfItsOwnExporter(t *testing.T) {
@@ -58,11 +59,11 @@ func TestAClusterIsHealthyOnlyWithAFreshAnswerOfItsOwnExporter(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := r.Read(t.Context())()[0]
-			for deadline := time.Now().Add(time.Minute); got.Text == notYet && tt.want != notYet && time.Now().Before(deadline); {
-				time.Sleep(10 * time.Millisecond)
+			var got Line
+			testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}.Until(t, "the end of the read", func() bool {
 				got = r.Read(t.Context())()[0]
-			}
+				return got.Text != notYet || tt.want == notYet
+			})
 
 			want := Line{Cluster: "lab", PageURL: site.PageURL, Text: tt.want, Severity: cluster.Unknown}
 			if tt.want == "healthy" {
