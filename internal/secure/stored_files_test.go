@@ -46,3 +46,12 @@ func TestAStoredCASignsForANewNode(t *testing.T) {
 		}
 	})
 }
+
+// A new root would have to be imported again.
+func TestAStoredRootStillServesBothCAs(t *testing.T) {
+	root := Root(stored.Read(t, "20b01c6f/shared-ca.pem"))
+	all := root.certificates()
+	if len(all) != 3 || !all[0].Equal(root.newestFor(all[1])) || !all[0].Equal(root.newestFor(all[2])) {
+		t.Errorf("the first of %d certificates has not signed two CAs", len(all))
+	}
+}
