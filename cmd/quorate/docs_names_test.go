@@ -75,12 +75,24 @@ func TestTheREADMEQuotesTheMailOfChapter1(t *testing.T) {
 	}
 }
 
-func TestTheREADMEHasOnlyFiguresOfChapter6(t *testing.T) {
+func TestTheREADMEHasOnlyFiguresOfTheManual(t *testing.T) {
 	pages := manualPages(t)
+	readme := pages["README.md"]
 	costs := recipeSection(t, pages["docs/06-limits.md"], "Costs")
-	for _, figure := range mentions(t, recipeSection(t, pages["README.md"], "Costs"), `([\d.,]+ (?:%|MiB|GB|ms))`) {
+	for _, figure := range mentions(t, readme, `([\d.,]+ (?:%|MiB|GB|ms))`) {
 		if !strings.Contains(costs, " "+figure) {
 			t.Errorf("chapter 6 lacks the figure %s", figure)
+		}
+	}
+
+	for _, figure := range []struct{ inREADME, page, inPage string }{
+		{`\[(\d+) seconds\]`, "docs/reference/alerts.md", `a node loses power \| (\d+)`},
+		{`\[(\d+) requests\]`, "docs/06-limits.md", `its requests in 15 s \| (\d+)`},
+		{`(\d+) for 5,000`, "docs/06-limits.md", `its requests in 15 s \| \d+, \d+ or (\d+)`},
+	} {
+		got := mentions(t, readme, figure.inREADME)[0]
+		if want := mentions(t, pages[figure.page], figure.inPage)[0]; got != want {
+			t.Errorf("the README has %s, and %s has %s", got, figure.page, want)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package statuspage_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -8,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/test/month"
 )
 
+// It also writes two pictures of the README, if QUORATE_README_PICTURES names a directory: see make pictures.
 func TestBrowserAnswersFiveQuestionsOnAPhoneInThreeTaps(t *testing.T) {
 	b := statuspage.NewBrowser(t)
 	site := month.Start(t, month.Shape{Program: month.Program(t), Nodes: 3, Guests: 12, Days: 30})
@@ -51,6 +54,14 @@ func TestBrowserAnswersFiveQuestionsOnAPhoneInThreeTaps(t *testing.T) {
 		for _, device := range []string{"phone", "desk"} {
 			b.Open(site.URL+query, device)
 			b.CheckFits(query + " " + device)
+		}
+	}
+
+	if dir := os.Getenv("QUORATE_README_PICTURES"); dir != "" {
+		for name, query := range map[string]string{"month-healthy.png": "", "month-guest.png": "?guest=102&range=7d"} {
+			site.Page(query)
+			b.Open(site.URL+query, "desk")
+			b.DrawTop(filepath.Join(dir, name), ".charts")
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -204,7 +205,7 @@ func TestBrowserShowsALostNodeAmong500GuestsWithAToken(t *testing.T) {
 	b.Expect(off, "169,209,249,289,329,369,409,449,489,529,569")
 }
 
-// It also writes the picture of the README, if QUORATE_README_PICTURE names a file: see make pictures.
+// It also writes a picture of the README, if QUORATE_README_PICTURES names a directory: see make pictures.
 func TestBrowserShowsALostNodeAsInTheReadme(t *testing.T) {
 	b := statuspage.NewBrowser(t)
 	page := serve(t, shape{nodes: 5, guests: 15}.pageAfter(t, func(s *site) {
@@ -223,8 +224,8 @@ func TestBrowserShowsALostNodeAsInTheReadme(t *testing.T) {
 	b.Expect(statuspage.Texts("#what-if details div")+".slice(0, 3)", "the Ceph monitors would lose quorum: 1 of 3 would remain, and 2 are needed,"+
 		"Ceph: data is NOT available until the cause above is corrected,ct:110 (ldap) stays off")
 
-	if file := os.Getenv("QUORATE_README_PICTURE"); file != "" {
+	if dir := os.Getenv("QUORATE_README_PICTURES"); dir != "" {
 		b.Open(page.url, "desk")
-		b.DrawTop(file, "figure")
+		b.DrawTop(filepath.Join(dir, "node-down.png"), "figure")
 	}
 }
