@@ -3,6 +3,7 @@ package notify
 import (
 	"errors"
 	"maps"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -23,6 +24,14 @@ func (a Address) CheckTopic() error {
 	}
 	return errors.New("write a topic of at most 64 letters, digits, - and _; " +
 		"with a slash, ntfy publishes the messages under the part before it, which others may guess")
+}
+
+// CheckOwnTopic returns an error if an address of ntfy still has the topic of the examples.
+func (a Address) CheckOwnTopic() error {
+	if u, err := url.Parse(a.URL); err == nil && u.Scheme == "ntfy" && u.Path == "/TOPIC" {
+		return errors.New("replace TOPIC by a name that others cannot guess, because all who know it can read the messages")
+	}
+	return nil
 }
 
 // NtfyOptions returns the options of an address that each message gets. ntfy takes them as headers, or in the query of its URL.

@@ -32,8 +32,8 @@ func (r *Run) checkAddresses(ctx context.Context) error {
 		if err != nil {
 			continue // an e-mail address need not be a URL
 		}
-		if u.Scheme == "ntfy" && u.Path == "/TOPIC" {
-			return usage("--notify: replace TOPIC by a name that others cannot guess, because all who know it can read the messages")
+		if err := a.CheckOwnTopic(); err != nil {
+			return usage("--notify: " + err.Error())
 		}
 
 		// In the address of a chat, a token can have the place of the host.

@@ -45,6 +45,9 @@ func (s *stack) readAddresses() error {
 	}
 
 	for _, a := range all {
+		if err := a.CheckOwnTopic(); err != nil {
+			return fmt.Errorf("QUORATE_NOTIFY in .env: %w", err)
+		}
 		s.addresses = append(s.addresses, a.WithPlainSMTP())
 	}
 	return nil
@@ -88,6 +91,8 @@ func (s *stack) addAlertmanager() error {
 		return fmt.Errorf("ALERTMANAGER_CONFIG in .env: %w", err)
 	case err != nil:
 		return fmt.Errorf("QUORATE_NOTIFY in .env: %w", err)
+	case merged.NeedsLastRoute:
+		return errors.New("ALERTMANAGER_CONFIG in .env: the routes for the teams would take alerts from you: " + ammerge.LastRouteAdvice)
 	case !hasOwn && !slices.ContainsFunc(s.addresses, getsCriticalAlerts):
 		return errors.New("nobody would get a critical alert: write your address into QUORATE_NOTIFY in .env")
 	}

@@ -119,6 +119,7 @@ func TestPrometheusGetsTheSettingsOfEnvAndKeepsThoseOfItsFile(t *testing.T) {
 		"own heartbeat":  {heartbeat: "on", want: job{"localhost:9921", "pve", link, "core.yaml heartbeat.yaml"}},
 		"a typo in that": {heartbeat: "of", want: job{"localhost:9921", "pve", link, "core.yaml"}},
 		"a heartbeat":    {notify: "heartbeat https://hc-ping.com/a", want: job{"localhost:9921", "pve", link, "core.yaml quorate-heartbeat.yaml"}},
+		"a team":         {notify: "tag:web " + topic + "-web", want: job{"localhost:9921", "pve", link, "core-teams.yaml core.yaml"}},
 		"only localhost": {listen: "127.0.0.1:9921", want: job{"localhost:9921", "pve", "https://127.0.0.1:9921/", "core.yaml"}},
 		"one address":    {listen: "[2001:db8::7]:80", want: job{"[2001:db8::7]:80", "pve", "https://[2001:db8::7]:80/", "core.yaml"}},
 		"a host name":    {listen: "0.0.0.0:9931", host: "mon.example.com", want: job{"localhost:9931", "pve", "https://mon.example.com:9931/", "core.yaml"}},
@@ -213,7 +214,7 @@ func TestAMistakeIsNamedAndChangesNoFile(t *testing.T) {
 	for _, tt := range []struct{ file, text, want string }{
 		{notifyInput, "#" + topic, "write your address into QUORATE_NOTIFY"},
 		{notifyInput, "day " + topic, "nobody would get a critical alert"},
-		{notifyInput, "ntfy://ntfy.sh/TOPIC", "QUORATE_NOTIFY in .env: line 1"},
+		{notifyInput, "ntfy://ntfy.sh/TOPIC", "QUORATE_NOTIFY in .env: replace TOPIC"},
 		{notifyInput, "\nnonsense://SECRET", "QUORATE_NOTIFY in .env: line 2"},
 		{alertmanagerInput, "route: [SECRET", "ALERTMANAGER_CONFIG in .env: "},
 		{prometheusInput, strings.Replace(shipped, ":9921", ":1", 1), "restore its target localhost:9921"},

@@ -157,6 +157,7 @@ func (s *stack) addRules() (loaded []string, _ error) {
 	}
 
 	core, coreErr := s.core()
+	teams, teamsErr := fs.ReadFile(alerts.Teams(), alerts.TeamsFile)
 	heartbeat, heartbeatErr := ammerge.HeartbeatRule()
 	ownHeartbeat, err := fs.ReadFile(examples.Services(), "heartbeat.yaml")
 	if !slices.Contains([]string{"", "on", "off"}, s.Heartbeat) {
@@ -164,9 +165,10 @@ func (s *stack) addRules() (loaded []string, _ error) {
 	}
 
 	add(alerts.CoreFile, core, true)
+	add(alerts.TeamsFile, teams, slices.ContainsFunc(s.addresses, notify.Address.IsForTeam))
 	add("quorate-heartbeat.yaml", heartbeat, slices.ContainsFunc(s.addresses, notify.Address.IsHeartbeat))
 	add("heartbeat.yaml", ownHeartbeat, s.Heartbeat == "on")
-	return loaded, errors.Join(coreErr, heartbeatErr, err)
+	return loaded, errors.Join(coreErr, teamsErr, heartbeatErr, err)
 }
 
 // core returns core.yaml with the keys of the alerts file. A mistake in that file must not stop the monitoring, which reports it.

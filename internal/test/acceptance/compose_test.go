@@ -19,6 +19,7 @@ const (
 func TestLabComposeOnANewDebian(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	s := newComposeSite(t)
+	s.cluster.SetConfig(105, "tags", "web")
 	s.pull(t, "../../..")
 	s.run(t, guideCommand(t, composeHeading, "install"))
 	s.editEnv(t, requiredEdits(s.token+"0", s.cluster.CAPEM()))
@@ -30,6 +31,7 @@ func TestLabComposeOnANewDebian(t *testing.T) {
 	s.run(t, guideCommand(t, composeHeading, "--test-alert"))
 	s.wantSecretsOnlyInContainers(t)
 	s.runScenario(t)
+	s.ntfy.await(t, `.*vm:105 \(guest5\) was lost with node pve3.*`)
 }
 
 // correctTheMistakes starts with a .env that has no address, and a wrong token. The commands of the guide must name each.
@@ -43,8 +45,9 @@ func (s *composeSite) correctTheMistakes(t *testing.T) {
 	}
 
 	s.editEnv(t, map[string]string{
-		`#ntfy://ntfy.sh/TOPIC`: "ntfy://ntfy.sh/" + ntfyTopic,
-		`#pbs.example.com .*`:   otherAddress + " " + pbsToken,
+		`#ntfy://ntfy.sh/TOPIC`:         "ntfy://ntfy.sh/" + ntfyTopic,
+		`#tag:web ntfy://ntfy.sh/TOPIC`: "tag:web ntfy://ntfy.sh/" + ntfyTopic,
+		`#pbs.example.com .*`:           otherAddress + " " + pbsToken,
 	})
 	s.run(t, upgradeCompose)
 	if output, hasPassed := s.tryRun(t, "docker compose exec exporter quorate check"); hasPassed || !strings.Contains(output, "is rejected") {

@@ -17,6 +17,8 @@ import (
 func setupEntries() []Entry {
 	return []Entry{
 		{Command: "connect", Lab: "TestLabConnectOnANewDebian"},
+		{Command: "container prepare", Lab: "TestLabComposeOnANewDebian"},
+		{Command: "container health", Lab: "TestLabTheImageMakesItsLoginAndKeepsIt"},
 		{Command: "serve", Run: checkServe, Indirect: true},
 		{Command: "check", Run: checkCheck},
 		{Command: "bundle write", Run: checkBundle},
