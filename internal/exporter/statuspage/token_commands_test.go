@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/command/whatif"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
@@ -46,7 +47,7 @@ func (s *site) whatIf(names string) string {
 
 func TestStatusHasTheVerdictOfThePage(t *testing.T) {
 	shape{nodes: 3, guests: 6}.play(t, func(s *site) {
-		s.run(10 * time.Minute)
+		s.run(3 * time.Minute)
 		s.wantStatus(true, "Cluster hq: healthy (", "quorate@hq, which reads the API")
 
 		broken := s.answer()
@@ -89,5 +90,18 @@ func TestWhatIfHasTheForecastOfThePage(t *testing.T) {
 		wantParts(t, s.whatIf("pve2 pve3"), "fail together: the cluster does NOT survive")
 		wantParts(t, s.whatIf("pve4"), "error: ", "pve4", "pve1, pve2, pve3")
 		wantParts(t, s.whatIf("osd.99"), "error: osd.99 does not exist")
+	})
+}
+
+func TestStatusFollowsTheSpareNodes(t *testing.T) {
+	declare := func(s *site) { s.normal.SpareNodes = []normal.Selector{{Kind: normal.Nodes, Name: "pve5", Line: 1}} }
+	shape{nodes: 5, guests: 4, prepare: declare}.play(t, func(s *site) {
+		s.RunCommand(5, "systemctl poweroff", "")
+		s.run(3 * time.Minute)
+		r := status.OfTokenExporter(s.answer(), "hq", "quorate@hq")
+		wantParts(t, r.Text(), "pve5  shut down, as the alerts file allows")
+		if strings.Contains(strings.Join(append(r.Problems, r.Unknown...), " "), "pve5") {
+			t.Errorf("the spare is a problem:\n%s", r.Text())
+		}
 	})
 }

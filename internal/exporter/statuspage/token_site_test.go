@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/exporter/store"
@@ -46,6 +47,7 @@ type site struct {
 	*pvesim.Cluster
 	t      *testing.T
 	config pve.Config
+	normal normal.Settings // of the alerts file
 
 	configure func(*server.Config) // runs before the server starts; may be nil
 
@@ -162,6 +164,8 @@ func (s *site) startExporter() {
 	log := slog.New(slog.DiscardHandler)
 	sources := &exporter.Sources{Statuses: map[string][]func() source.Status{}}
 	sources.ReadThroughAPI(cluster, func(string) bool { return true }, log)
+
+	sources.Normal = func() normal.Settings { return s.normal }
 
 	var saved []byte
 	if last := s.saved.Load(); last != nil {
