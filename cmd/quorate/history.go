@@ -24,12 +24,12 @@ import (
 
 func newHistoryCommand(app *kingpin.Application) subcommand {
 	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers, or of the Prometheus of `quorate connect`. Also shows the availability of each node and guest.")
-	f := newMonitoredFlags(c, provision.FormatText, provision.FormatJSON)
 	var hasSince bool
 	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").IsSetByUser(&hasSince).String()
 	availability := c.Flag("availability", "Show for each node and guest the share of the time in which it ran when it should, and its outages. Without --since, the period is 30 days.").Bool()
 	month := c.Flag("month", "Show the availability in this month, such as 2026-03, or last.").PlaceHolder("MONTH").String()
 	prometheus := c.Flag("prometheus", "Read this Prometheus instead of the pagers. With the core rules, only outages of nodes and guests, and alerts are listed.").Envar(prometheusVariable).PlaceHolder("URL").String()
+	f := newMonitoredFlags(c, provision.FormatText, provision.FormatJSON)
 
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		to := time.Now()

@@ -130,7 +130,7 @@ func TestStatusBesideANewClusterFile(t *testing.T) {
 		if code, _, errs := quorateProvision("init"); code != 0 {
 			t.Fatal(errs)
 		}
-		if code, _, errs := quorate("status"); code != exitFailed || !strings.Contains(errs, "no cluster found") || !strings.Contains(errs, "http://localhost:9921/") {
+		if code, _, errs := quorate("status"); code != exitFailed || !strings.Contains(errs, "no cluster found") || !strings.Contains(errs, "the machine that `quorate connect` has set up") {
 			t.Errorf("exit %d, %s", code, errs)
 		}
 	})

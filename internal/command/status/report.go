@@ -81,7 +81,7 @@ type Loss struct {
 // OK reports whether the cluster is healthy and survives the loss of any node. It decides the exit code, which scripts check before they
 // take a node down. So the risk of a node loss makes it false too, unless the user has accepted that risk.
 func (r *Report) OK() bool {
-	return len(r.Details) == 0 && !r.isLossARisk() && r.Monitoring == "" && len(r.gaps()) == 0
+	return len(r.Details) == 0 && !r.isLossARisk() && !r.isLossUnknown() && r.Monitoring == "" && len(r.gaps()) == 0
 }
 
 func (r *Report) isLossARisk() bool {
@@ -89,8 +89,10 @@ func (r *Report) isLossARisk() bool {
 		isOpenRisk := p.Code == cluster.NodeLossNotTolerated && !p.Accepted
 		return isOpenRisk || p.Code == cluster.FailoverUnknown
 	}
-	return slices.ContainsFunc(r.Risks, notTolerated)
+	return slices.ContainsFunc(r.Risks, notTolerated) || r.answer != nil && r.answer.IsLossARisk
 }
+
+func (r *Report) isLossUnknown() bool { return r.answer != nil && r.answer.IsLossUnknown }
 
 // State returns all that was read.
 func (r *Report) State() cluster.State { return r.state }

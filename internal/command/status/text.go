@@ -48,6 +48,8 @@ func (r *Report) health() ui.Highlight {
 	var but []string
 	if r.isLossARisk() {
 		but = append(but, "the loss of a node is a risk")
+	} else if r.isLossUnknown() {
+		but = append(but, "it is unknown whether it survives the loss of a node")
 	}
 	if r.answer != nil && r.answer.UnreadDisks != nil {
 		but = append(but, "some disks are not read yet")

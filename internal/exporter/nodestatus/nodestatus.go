@@ -50,6 +50,9 @@ type Answer struct {
 	LacksAccess bool     `json:"lacksAccess,omitempty"` // it reads no node, because of its token or a certificate
 	UnreadDisks []string `json:"unreadDisks,omitempty"` // the nodes whose pools or disks are not read yet
 	Monitoring  string   `json:"monitoring,omitempty"`  // why no alert can get out
+	// These two sum up the forecast for the loss of each node.
+	IsLossARisk   bool `json:"isLossARisk,omitempty"`
+	IsLossUnknown bool `json:"isLossUnknown,omitempty"`
 
 	Forecast *Forecast `json:"forecast,omitempty"` // nil without LoseParameter
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/forecast"
 	"github.com/quorate/quorate/internal/cluster/verdict"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/pve"
@@ -110,6 +111,10 @@ func (s statusSources) answer(accept []string) nodestatus.Answer {
 	if s.state.Remote {
 		answer.LacksAccess = s.state.AccessFault != ""
 		answer.UnreadDisks = s.state.UnknownDisks
+		for _, l := range forecast.Losses(s.state) {
+			answer.IsLossARisk = answer.IsLossARisk || len(l.Reasons) > 0
+			answer.IsLossUnknown = answer.IsLossUnknown || l.Unknown != ""
+		}
 	}
 
 	if s.running.Unread != "" {

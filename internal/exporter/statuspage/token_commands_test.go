@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/command/whatif"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // answer returns what a command on the same machine gets.
@@ -46,6 +47,7 @@ func (s *site) whatIf(names string) string {
 }
 
 func TestStatusHasTheVerdictOfThePage(t *testing.T) {
+	testkit.Slow(t)
 	shape{nodes: 3, guests: 6}.play(t, func(s *site) {
 		s.run(3 * time.Minute)
 		s.wantStatus(true, "Cluster hq: healthy (", "quorate@hq, which reads the API")
@@ -94,6 +96,7 @@ func TestWhatIfHasTheForecastOfThePage(t *testing.T) {
 }
 
 func TestStatusFollowsTheSpareNodes(t *testing.T) {
+	testkit.Slow(t)
 	declare := func(s *site) { s.normal.SpareNodes = []normal.Selector{{Kind: normal.Nodes, Name: "pve5", Line: 1}} }
 	shape{nodes: 5, guests: 4, prepare: declare}.play(t, func(s *site) {
 		s.RunCommand(5, "systemctl poweroff", "")
@@ -104,4 +107,19 @@ func TestStatusFollowsTheSpareNodes(t *testing.T) {
 			t.Errorf("the spare is a problem:\n%s", r.Text())
 		}
 	})
+}
+
+// Scripts check the exit code before they take a node down.
+func TestStatusFailsUnlessTheLossOfEachNodeIsSurvived(t *testing.T) {
+	testkit.Slow(t)
+	shape{nodes: 3, guests: 6}.play(t, func(s *site) {
+		s.AddNodeAffinity("pin", map[string]int{"pve2": 0}, true, "vm:101")
+		s.run(4 * time.Minute)
+		s.wantStatus(false, "healthy, but the loss of a node is a risk")
+	})
+
+	r := status.OfTokenExporter(nodestatus.Answer{IsLossUnknown: true}, "hq", "quorate@hq")
+	if r.OK() || !strings.Contains(r.Text(), "healthy, but it is unknown whether it survives") {
+		t.Errorf("OK is %t:\n%s", r.OK(), r.Text())
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os/exec"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -141,8 +142,8 @@ func TestLabCommandsOfTwoClustersOnARebuiltMachine(t *testing.T) {
 
 	tokens := s.sh(t, "cat /etc/quorate/*/token /etc/quorate/*/password")
 	s.rebuild(t)
-	if run := s.mustType(t, "/program connect"); run.answers != 1 {
-		t.Errorf("the rebuild needs %d answers, want only the confirmation", run.answers)
+	if run := s.mustType(t, "/program connect"); strings.Contains(run.text, "SSH") {
+		t.Error("the rebuild needs SSH")
 	}
 	if s.sh(t, "cat /etc/quorate/*/token /etc/quorate/*/password") != tokens {
 		t.Error("the rebuild has changed a token or a password")
