@@ -79,3 +79,18 @@ func TestThePagersLoseOnlyTheAddressesThatThePlanNames(t *testing.T) {
 		}
 	}
 }
+
+func TestThePagersRefuseTheLineOfATeam(t *testing.T) {
+	testkit.Slow(t)
+	w := newWorld(t, pvesim.V93)
+	apply(t, w)
+	w.Spec.Spec.Monitoring.Pager = spec.Pager{Nodes: w.Spec.NodeNames(), Notify: []string{"me@example.com", "tag:web web@example.com"}}
+
+	s, out, progress := newSession(t, w, provision.FormatText)
+	s.Options.Target = []string{"pager"}
+	s.Confirm = func(string) (bool, error) { return true, nil }
+	code, err := s.Apply(t.Context(), nil)
+	if said := fmt.Sprint(err, out, progress); code == operation.ExitOK || !strings.Contains(said, "the pagers cannot send to a team") {
+		t.Errorf("exit code %d: %s", code, said)
+	}
+}
