@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/exporter/silences"
 	"github.com/quorate/quorate/internal/history"
@@ -138,7 +139,7 @@ func newSilencesView(a address, form string, s cluster.State, l silences.Listing
 	b := silencesBuilder{Listing: l, address: a, state: s, guest: findGuest(a.guest, s), hasLogin: hasLogin}
 	b.Alerts = nil
 	for _, alert := range l.Alerts {
-		if alert.Name() != "GuestAffected" && b.isAboutSubject(alert) { // a team's message repeats an alert of this list
+		if alert.Name() != alerts.TeamsAlert && b.isAboutSubject(alert) { // a team's message repeats an alert of this list
 			b.Alerts = append(b.Alerts, alert)
 		}
 	}

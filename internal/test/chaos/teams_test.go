@@ -76,10 +76,19 @@ func teamCases() []teamCase {
 }
 
 func TestATeamHearsOfEachGuestThatAFaultHitsInBothWays(t *testing.T) {
+	testkit.ReleaseOnly(t)
+	playTeamCases(t, teamCases())
+}
+
+func TestATeamHearsOfItsGuestsInASampleOfFaults(t *testing.T) {
 	testkit.Slow(t)
+	playTeamCases(t, testkit.Sample(t, teamCases(), 3))
+}
+
+func playTeamCases(t *testing.T, cases []teamCase) {
 	t.Parallel()
 	b := coreAloneBundle(t)
-	for _, c := range teamCases() {
+	for _, c := range cases {
 		for w, more := range map[way][]string{packageWay: c.onlyPackage, tokenWay: c.onlyToken} {
 			t.Run(c.name+"/"+string(w), func(t *testing.T) {
 				restartCase{cluster: c.cluster, before: tagGuests}.play(t, b, w, func(r *restartRun) { c.check(r, slices.Concat(c.want, more)) })
