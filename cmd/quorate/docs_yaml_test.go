@@ -71,9 +71,6 @@ func checkYAMLExample(t *testing.T, cluster, example string) {
 		checkPrometheusExample(t, testkit.CoreConfig(t, "../../docs/04-prometheus.md")+example)
 	case key == "    discord_configs": // a part of a receiver
 		checkAlertmanagerExample(t, "route: {receiver: a}\nreceivers:\n  - name: a\n"+example)
-	case key == "    - matchers": // routes
-		const receivers = "receivers: [{name: a}, {name: web-team}]\n"
-		checkAlertmanagerExample(t, receivers+"route:\n  receiver: a\n  routes:\n"+example)
 	case strings.HasPrefix(key, "  "): // a section of spec
 		validateExample(t, cluster+example)
 	case key == "networks":
