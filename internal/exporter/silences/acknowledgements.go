@@ -33,7 +33,7 @@ func (k *Keeper) endAcknowledgements(ctx context.Context, s *stack, now time.Tim
 
 		if err != nil {
 			// After a start of the exporter, Prometheus may be starting too.
-			if now.Sub(later(since, k.startedAt)) < maxBlindTime {
+			if now.Sub(later(since, k.startedAt.Add(k.clockOffset))) < maxBlindTime {
 				k.cfg.Log.Debug("an acknowledgement is not checked", "id", ack.ID(), "err", err)
 				continue
 			}

@@ -46,6 +46,7 @@ type Keeper struct {
 	// Only Run uses these fields. Losing them costs queries, and can lose an end that was inhibited.
 	startedAt   time.Time
 	foundAt     time.Time
+	clockOffset time.Duration        // how far the clock of Prometheus is ahead of this machine's
 	isIdle      bool                 // the last round had no alert and no acknowledgement
 	checkedAt   map[string]time.Time // by the ID of an acknowledgement: until when its fault is known to have lasted
 	seen        map[string]sighting  // by the fingerprint of an alert
@@ -96,6 +97,12 @@ func (k *Keeper) round(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
+	// The past is read by the clock of Prometheus. Otherwise one node with a wrong clock would end each acknowledgement.
+	if answer, _ := s.Query(ctx, "vector(1)", time.Time{}); len(answer) == 1 {
+		k.clockOffset = answer[0].Timestamp.Time().Sub(now)
+	}
+	now = now.Add(k.clockOffset)
 
 	k.endAcknowledgements(ctx, s, now, alerts, current)
 	if !k.cfg.IsPager {

@@ -64,7 +64,6 @@ func (s *stack) readPast(ctx context.Context, labels map[string]string, from, to
 		}
 	}
 
-	// Most alerts are new, so this costs little in an outage with many.
 	first := slices.IndexFunc(past, func(m moment) bool { return m.isActive })
 	if first < 0 {
 		return past, nil
@@ -77,6 +76,29 @@ func (s *stack) readPast(ctx context.Context, labels map[string]string, from, to
 		}
 	}
 	return past, err
+}
+
+// earlierAlerts has the series of ALERTS that fired before a start. An outage starts the alerts of hundreds of guests at once, and one
+// query then shows that they have no past to read.
+type earlierAlerts map[alertStart]model.Vector
+
+type alertStart struct {
+	name string
+	at   time.Time
+}
+
+// has reports whether an alert has fired before its present start, as far back as readPast reads.
+func (e earlierAlerts) has(ctx context.Context, s *stack, a prom.Alert, step time.Duration) (bool, error) {
+	start := alertStart{a.Name(), a.StartsAt.UTC()}
+	if _, isRead := e[start]; !isRead {
+		query := fmt.Sprintf(`last_over_time(ALERTS{alertname=%q, alertstate="firing"}[%s])`, start.name, model.Duration(maxSteps*step))
+		fired, err := s.Query(ctx, query, start.at.Add(-step/2))
+		if err != nil {
+			return false, err
+		}
+		e[start] = fired
+	}
+	return slices.ContainsFunc(e[start], func(fired *model.Sample) bool { return isSeriesOf(fired.Metric, a.Labels) }), nil
 }
 
 // isSeriesOf reports whether a series of ALERTS is that of an alert in Alertmanager. On its way there, an alert can gain and lose labels.

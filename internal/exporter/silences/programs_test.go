@@ -207,6 +207,29 @@ func TestNoSilenceHidesAnotherFault(t *testing.T) {
 		s.wantQuiet(2, 0)
 	})
 
+	play("a-node-with-a-wrong-clock", func(s *site) {
+		s.setNode("pve3", true)
+		s.Await(s.t, 1, s.nodeDown("pve3"))
+		s.acknowledge("NodeDown")
+		s.stop()
+		for _, wrongBy := range []time.Duration{-10 * time.Minute, 10 * time.Minute} {
+			s.must(New(s.cfg).round(s.t.Context(), time.Now().Add(wrongBy)))
+			s.wantQuiet(1, 1)
+		}
+
+		s.setNode("pve3", false)
+		s.Pass(s.t, 2)
+		s.setNode("pve3", true)
+		s.Pass(s.t, 2)
+		ahead := New(s.cfg)
+		for range 2 {
+			s.must(ahead.round(s.t.Context(), time.Now().Add(2*time.Minute)))
+		}
+		if mail := s.Await(s.t, 2, s.nodeDown("pve3")); mail.Subject != s.nodeDown("pve3") {
+			s.t.Errorf("the copy of the alert fires: %q", mail.Subject)
+		}
+	})
+
 	play("another-node", func(s *site) {
 		s.setNode("pve3", true)
 		s.Await(s.t, 1, s.nodeDown("pve3"))
@@ -313,6 +336,9 @@ func TestAFaultThatReturnsBeforeItsEndWasSentIsSentAgain(t *testing.T) {
 			s.Pass(t, 2)
 			s.setNode("pve3", true)
 			s.Await(t, 2, s.nodeDown("pve3"))
+
+			// A webhook of the user can print each alert of a message by itself.
+			alertstack.Patiently().Until(t, "a copy that says what it is", func() bool { return strings.Contains(s.Webhooks(), copyNote) })
 		})
 	}
 }

@@ -15,6 +15,9 @@ const (
 	// repeatLabel makes the copy of an alert differ from it. Its value is the same for each exporter and after a restart, so
 	// Alertmanager ignores a second copy, until the group has sent another message.
 	repeatLabel = "repeat"
+	// copyNote begins the description of that copy, because the templates and webhooks of a user print it as resolved. The summary stays,
+	// because Quorate's templates know the copy by it.
+	copyNote = "This is a copy of an alert that has returned or is worse. The end of the copy is not the end of the fault."
 	// newsTime is how long after its return an alert is still repeated. It is longer than an alert lasts without data.
 	newsTime = time.Hour
 
@@ -32,6 +35,7 @@ type sighting struct {
 // repeatReturns checks each alert once when Alertmanager can send it, and repeats it if Alertmanager may take it for sent.
 func (k *Keeper) repeatReturns(ctx context.Context, s *stack, now time.Time, alerts []prom.Alert, ended []prom.Silence) {
 	readRoutes := sync.OnceValue(func() routes { return s.readRoutes(ctx) })
+	earlier := earlierAlerts{}
 	seen := map[string]sighting{}
 	for _, a := range alerts {
 		last, isKnown := k.seen[a.Fingerprint]
@@ -49,7 +53,7 @@ func (k *Keeper) repeatReturns(ctx context.Context, s *stack, now time.Time, ale
 				c.silences = append(c.silences, silence)
 			}
 		}
-		if err := k.repeatIfUnsent(ctx, s, c); err != nil {
+		if err := k.repeatIfUnsent(ctx, s, c, earlier); err != nil {
 			k.cfg.Log.Debug("it is not known yet whether an alert has returned", "alert", a.Name(), "err", err)
 			seen[a.Fingerprint] = sighting{isSuppressed: last.isSuppressed}
 		}
@@ -77,20 +81,22 @@ func (c returnCheck) isNews(began time.Time) bool {
 	return c.wasSuppressed || c.now.Sub(began) < newsTime
 }
 
-func (k *Keeper) repeatIfUnsent(ctx context.Context, s *stack, c returnCheck) error {
+func (k *Keeper) repeatIfUnsent(ctx context.Context, s *stack, c returnCheck, earlier earlierAlerts) error {
 	if !c.isNews(c.alert.StartsAt) {
 		return nil
 	}
 
-	if len(c.silences) > 0 {
-		if ack, is := AsAcknowledgement(c.silences[len(c.silences)-1]); is && c.isNews(time.Time{}) {
-			isWorse, err := s.isWorse(ctx, ack, c.alert, k.cfg.Interval)
-			if err != nil {
-				return err
-			}
-			if isWorse {
-				return k.repeat(ctx, s, c, ack.Ends, "it is worse than when it was acknowledged")
-			}
+	if len(c.silences) == 0 {
+		if hasFired, err := earlier.has(ctx, s, c.alert, k.cfg.Interval); !hasFired {
+			return err
+		}
+	} else if ack, is := AsAcknowledgement(c.silences[len(c.silences)-1]); is && c.isNews(time.Time{}) {
+		isWorse, err := s.isWorse(ctx, ack, c.alert, k.cfg.Interval)
+		if err != nil {
+			return err
+		}
+		if isWorse {
+			return k.repeat(ctx, s, c, ack.Ends, "it is worse than when it was acknowledged")
 		}
 	}
 
@@ -180,8 +186,11 @@ func (c returnCheck) mayLackEnd(p pause) bool {
 
 // repeat makes Alertmanager send the alert with the next message of its group. occasion is the time of what makes that necessary.
 func (k *Keeper) repeat(ctx context.Context, s *stack, c returnCheck, occasion time.Time, reason string) error {
-	// With an earlier start, Alertmanager would skip the group_wait, in which the alerts that inhibit this one can arrive.
-	twin := prom.NewAlert{Labels: maps.Clone(c.alert.Labels), Annotations: c.alert.Annotations, StartsAt: c.now, EndsAt: c.now}
+	// An end at the present time would let the copy fire in an Alertmanager whose clock is behind. With a start before that of the alert,
+	// Alertmanager would skip the group_wait, in which the alerts that inhibit this one can arrive.
+	twin := prom.NewAlert{Labels: maps.Clone(c.alert.Labels), Annotations: map[string]string{}, StartsAt: c.alert.StartsAt, EndsAt: c.alert.StartsAt}
+	maps.Copy(twin.Annotations, c.alert.Annotations)
+	twin.Annotations["description"] = copyNote + " " + twin.Annotations["description"]
 	twin.Labels[repeatLabel] = strconv.FormatInt(occasion.Unix(), 10)
 	if c.routes().needsFiringCopy(c.alert.Labels) {
 		twin.EndsAt = c.now.Add(2 * c.routes().groupInterval(c.alert.Labels))

@@ -1,7 +1,13 @@
 package silences
 
 import (
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -65,6 +71,26 @@ func TestAReturnIsRepeatedOnlyIfItsEndMayNotHaveBeenSent(t *testing.T) {
 		if p, found := lastPause(c.withAcknowledged(pastOf(tt.past))); (found && c.mayLackEnd(p)) != tt.want {
 			t.Errorf("%s: want %t for the pause %+v", name, tt.want, p)
 		}
+	}
+}
+
+func TestTheNewAlertsOfAnOutageCostOneQuery(t *testing.T) {
+	var queries atomic.Int64
+	prometheus := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		queries.Add(1)
+		_, _ = io.WriteString(w, `{"status":"success","data":{"resultType":"vector","result":[]}}`)
+	}))
+	t.Cleanup(prometheus.Close)
+
+	var alerts []prom.Alert
+	for vmid := range 500 {
+		id := fmt.Sprint("qemu/", 100+vmid)
+		alerts = append(alerts, prom.Alert{Fingerprint: id, Labels: map[string]string{"alertname": "GuestAffected", "id": id}, StartsAt: minute(0)})
+	}
+	k := New(Config{Interval: RuleInterval, Log: slog.New(slog.DiscardHandler)})
+	k.repeatReturns(t.Context(), &stack{Client: prom.Direct(prometheus.URL, "")}, minute(1), alerts, nil)
+	if n := queries.Load(); n != 1 {
+		t.Errorf("%d queries", n)
 	}
 }
 

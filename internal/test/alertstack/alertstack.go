@@ -49,8 +49,9 @@ type Stack struct {
 	beats          atomic.Int64 // of the alert that always fires
 	reminders      atomic.Int64
 
-	mu    sync.Mutex
-	mails []Mail
+	mu       sync.Mutex
+	mails    []Mail
+	webhooks strings.Builder
 }
 
 // A Mail is a message of Alertmanager.
@@ -88,7 +89,13 @@ alerting:
 // routes returns examples/alertmanager.yml with two further receivers, which get a reminder at each Interval.
 func (s *Stack) routes(o Options) string {
 	count := func(n *atomic.Int64) string {
-		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { n.Add(1) }))
+		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.webhooks.Write(body)
+			n.Add(1)
+		}))
 		s.t.Cleanup(server.Close)
 		return server.URL
 	}
@@ -180,6 +187,13 @@ func (s *Stack) Pass(t *testing.T, rounds int64) {
 
 // Reminders counts the messages to a receiver that gets each critical alert at each Interval.
 func (s *Stack) Reminders() int64 { return s.reminders.Load() }
+
+// Webhooks returns the JSON of all reminders and beats.
+func (s *Stack) Webhooks() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.webhooks.String()
+}
 
 // Mails returns those whose subject begins with a prefix.
 func (s *Stack) Mails(prefix string) []Mail {
