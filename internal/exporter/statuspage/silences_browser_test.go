@@ -76,6 +76,7 @@ func TestBrowserAcknowledgesInTwoTapsOnAPhone(t *testing.T) {
 	// Planned work, without JavaScript.
 	colleague.DisableScripts()
 	colleague.Open(withLogin(s.url)+"?node=pve4", "phone")
+	colleague.Expect(statuspage.Texts("a.work"), "Silence for planned work") // if Alertmanager or the scrape was late, after a refresh
 	colleague.Tap("a", "Silence for planned work")
 	colleague.Expect(`document.querySelectorAll("meta[http-equiv=refresh]").length`, "0")
 	colleague.Type("[name=note]", "new fans")
