@@ -320,11 +320,12 @@ func TestANewProgramPasswordOrAddressRestartsTheExporter(t *testing.T) {
 func TestAnInstallationByHandIsTakenOverAndGivenBack(t *testing.T) {
 	w := newWorld(t)
 	w.installByHand()
+	w.write("/etc/quorate/pve/flags", w.read("/etc/quorate/pve/flags")+"--web.login=monitor\n", 0o600)
 	files := w.files("/etc")
 
 	wantText(t, w.connect(w.host(3)), "take over quorate@pve", "need HTTPS and a login", "+ --pve.url=https://"+w.host(3))
 	w.wantWorking("pve", 3)
-	wantText(t, w.read("/etc/quorate/pve/flags"), "# my nodes\n", "\n--pve.skip-smart\n")
+	wantText(t, w.read("/etc/quorate/pve/flags"), "# my nodes\n", "\n--pve.skip-smart\n", "\n# --web.login=monitor\n")
 	wantText(t, w.read(unitFile+".old"), "the unit of 0.14.0")
 	for _, name := range []string{"token", "token.old"} {
 		wantText(t, w.files("/etc")["/etc/quorate/pve/"+name], "-rw------- ")

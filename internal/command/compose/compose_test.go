@@ -11,8 +11,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const topic = "ntfy://ntfy.sh/k7Qw2xVb9LmZ"
@@ -105,6 +107,7 @@ func (c *container) job(t *testing.T) job {
 }
 
 func TestPrometheusGetsTheSettingsOfEnvAndKeepsThoseOfItsFile(t *testing.T) {
+	testkit.Slow(t)
 	const odd = "it's \"a\" $(id) `id` \\n \\1 & | %s}}] # /é"
 	const link = "https://192.0.2.7:9921/"
 	for name, tt := range map[string]struct {
@@ -187,7 +190,8 @@ func TestOwnReceiversNeedNoAddressAndGetTheInhibitions(t *testing.T) {
 	c.run(t)
 
 	config := c.get(t, alertmanagerConfig)
-	if !strings.Contains(config, "to: me@example.com") || !strings.Contains(config, "NodeDown|NodeNotBack") {
+	inhibitions := strings.Count(string(alerts.CoreInhibitions()), "source_matchers")
+	if !strings.Contains(config, "to: me@example.com") || strings.Count(config, "source_matchers") != inhibitions {
 		t.Errorf("Alertmanager gets:\n%s", config)
 	}
 }
@@ -210,6 +214,7 @@ func TestTheRulesGetTheAlertsFileAndOutlastAMistakeInIt(t *testing.T) {
 }
 
 func TestAMistakeIsNamedAndChangesNoFile(t *testing.T) {
+	testkit.Slow(t)
 	shipped := example(t, "compose/prometheus.yml")
 	for _, tt := range []struct{ file, text, want string }{
 		{notifyInput, "#" + topic, "write your address into QUORATE_NOTIFY"},
