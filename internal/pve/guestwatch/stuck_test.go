@@ -227,6 +227,19 @@ func TestAVMThatIsIdleUnderALockIsNotStuck(t *testing.T) {
 			s.SetLock(100, "backup")
 			s.play(5 * time.Minute)
 		},
+		"it has slept until its backup": func(s *site) {
+			s.Halt(100, "suspended")
+			s.play(32 * time.Minute)
+			s.Halt(100, "")
+			s.SetLock(100, "backup")
+			s.play(5 * time.Minute)
+		},
+		"nothing has scraped the exporter": func(s *site) {
+			s.scrape()
+			s.Advance(40 * time.Minute)
+			s.SetLock(100, "backup")
+			s.play(5 * time.Minute)
+		},
 		"it has been idle before": func(s *site) {
 			s.SetInside(100, pvesim.Idle)
 			s.play(5 * time.Minute)

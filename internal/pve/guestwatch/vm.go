@@ -38,7 +38,7 @@ type vm struct {
 	Listing     listing         `json:"listing,omitzero"`
 	Thaw        failedThaw      `json:"thaw,omitzero"`
 
-	firstSeenAt time.Duration // of this exporter
+	watchedFor  time.Duration // how long this exporter has seen it run
 	pausedAt    time.Duration // when its writes last stood still, unless that was a stall
 	mayStall    bool          // it had a lock, and wrote steadily, when its writes last moved
 	askedAt     time.Duration // 0 if it was never asked
@@ -82,10 +82,8 @@ func (v *vm) follow(g Guest, now time.Time) {
 	if g.Uptime <= v.Uptime {
 		return
 	}
+	step := g.Uptime - v.Uptime
 	v.Uptime = g.Uptime
-	if v.firstSeenAt == 0 {
-		v.firstSeenAt = v.Uptime
-	}
 
 	if isFirst || g.Status != pve.StatusRunning { // a paused VM has no reason to move
 		v.Writes.restart(g.Written, v.Uptime)
@@ -94,6 +92,7 @@ func (v *vm) follow(g Guest, now time.Time) {
 		return
 	}
 
+	v.watchedFor += min(step, suspicionDelay) // a longer gap between two readings can hide a pause
 	wasWorking := v.Stuck == "" && v.silentSince == 0 && v.FrozenSince == 0
 	if v.Writes.follow(g.Written, v.Uptime, wasWorking) {
 		v.noteWrite(now)
@@ -224,7 +223,7 @@ func (v *vm) judgeStall(isLocked bool) {
 	switch {
 	case !v.Writes.standsStill(v.Uptime):
 		hasPaused := v.pausedAt > 0 && v.Uptime-v.pausedAt < idleMemory
-		v.mayStall = isLocked && !hasPaused && v.Uptime-v.firstSeenAt >= steadyTime
+		v.mayStall = isLocked && !hasPaused && v.watchedFor >= steadyTime
 	case v.Stuck != "":
 	case v.mayStall && v.Uptime-v.Writes.MovedAt >= stallDelay:
 		v.Stuck = pve.StuckLocked
