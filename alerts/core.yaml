@@ -1053,7 +1053,7 @@ groups:
         for: 15m
         labels: {severity: warning, subject: hardware}
         annotations:
-          summary: The clock of node {{ $labels.node }} is wrong
+          summary: The clock of node {{ $labels.node }} differs from the others
           description: >-
             The clock of node {{ $labels.node }} differs from the others by {{ $value | humanizeDuration }}.
             Logins can fail, and its jobs run at the wrong time.

@@ -1,6 +1,6 @@
 # Generated from alerts/source in the repository of Quorate. Do not edit.
 
-# The exporter of each node compares its clock with those of two others.
+# The exporter of each node compares its clock with those of two others. Two nodes both report their difference, so no text calls a clock wrong.
 groups:
   - name: quorate-clocks
     interval: 1m
@@ -26,9 +26,9 @@ groups:
           severity: warning
           subject: hardware
         annotations:
-          description: '{{ with $value }}It differs from the others by {{ . | humanizeDuration }}. {{ end }}Logins can fail, and its jobs run at the wrong time.'
+          description: '{{ with $value }}The difference is {{ . | humanizeDuration }}. {{ end }}Logins can fail, and its jobs run at the wrong time.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClockWrong.md
-          summary: The clock of {{ $labels.node }} is wrong{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: The clock of {{ $labels.node }} differs from the others{{ with $labels.cluster }} ({{ . }}){{ end }}
 
   # The last known values of series. Long ranges are expensive, so only this slow group reads them.
   - name: quorate-hardware-clocks-last-known

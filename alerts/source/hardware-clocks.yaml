@@ -1,4 +1,4 @@
-# The exporter of each node compares its clock with those of two others.
+# The exporter of each node compares its clock with those of two others. Two nodes both report their difference, so no text calls a clock wrong.
 groups:
   - name: quorate-clocks
     interval: 1m
@@ -13,6 +13,6 @@ groups:
         severity: warning
         about: [node]
         short: A node's clock is wrong
-        title: The clock of {{ $labels.node }} is wrong
-        end: the clock of {{ $labels.node }} is no longer wrong
-        description: '{{ with $value }}It differs from the others by {{ . | humanizeDuration }}. {{ end }}Logins can fail, and its jobs run at the wrong time.'
+        title: The clock of {{ $labels.node }} differs from the others
+        end: the clock of {{ $labels.node }} no longer differs from the others
+        description: '{{ with $value }}The difference is {{ . | humanizeDuration }}. {{ end }}Logins can fail, and its jobs run at the wrong time.'

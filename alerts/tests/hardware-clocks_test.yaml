@@ -16,7 +16,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: hardware}
             exp_annotations:
-              summary: 'The clock of pve1 is wrong (a)'
-              description: 'It differs from the others by 9m 12s. Logins can fail, and its jobs run at the wrong time.'
+              summary: 'The clock of pve1 differs from the others (a)'
+              description: 'The difference is 9m 12s. Logins can fail, and its jobs run at the wrong time.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeClockWrong.md
       - {eval_time: 23m, alertname: NodeClockWrong}
