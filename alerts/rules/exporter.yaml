@@ -48,7 +48,7 @@ groups:
           severity: warning
           subject: exporter
         annotations:
-          description: The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.
+          description: The node itself seems to run. But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
           summary: The exporter of node {{ $labels.node }} does not answer{{ with $labels.cluster }} ({{ . }}){{ end }}
 

@@ -39,7 +39,7 @@ groups:
         short: The exporter does not answer
         title: 'The exporter of node {{ $labels.node }} does not answer'
         end: the exporter on node {{ $labels.node }} answers again
-        description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+        description: 'The node itself seems to run. But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there.'
 
       # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
       # also be fewer targets than nodes.

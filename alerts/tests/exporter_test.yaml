@@ -68,7 +68,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node pve3 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              description: 'The node itself seems to run. But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
       - {eval_time: 6m30s, alertname: ClusterUnreachable}
 
@@ -121,17 +121,17 @@ tests:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node pve1 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              description: 'The node itself seems to run. But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
           - exp_labels: {cluster: a, node: '10.0.0.2', severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node 10.0.0.2 does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              description: 'The node itself seems to run. But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
           - exp_labels: {cluster: a, node: '[fd00::3]', severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node [fd00::3] does not answer (a)'
-              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
+              description: 'The node itself seems to run. But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
   - name: a node is dead, and its exporter with it

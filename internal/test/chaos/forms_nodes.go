@@ -130,7 +130,7 @@ func nodeForms() []form {
 			`If a node fails at such a time, the cluster can lose quorum`,
 			`A switch has probably failed`,
 			`After {P}, the node and its guests are reset`,
-			`But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there`,
+			`But its own metrics are missing, so a failed disk, a failed pool or a crash of a guest without HA is not reported there`,
 			`Check its corosync network`,
 			`no guest can start there`,
 			`run {C} on a node`,
