@@ -54,7 +54,7 @@ groups:
               quorate:alert:since{severity=~"critical|warning"}
               unless (
               # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make rules"
-              quorate:alert:since{subject=~".+", subject!="boot", alertname!~"ClusterUnreachable|VMStoppedByError"}
+              quorate:alert:since{subject=~".+", subject!="boot", alertname!~"ClusterUnreachable|ClusterQuorumLost|VMStoppedByError"}
               and on (cluster) quorate:alert:since{alertname="ClusterUnreachable"}
               or
               quorate:alert:since{subject=~".+", subject!="hardware", subject!="boot", quorum!="lost", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull", alertname!~"CephMonitorsUnreachable|CephPGsInactive"}

@@ -64,8 +64,10 @@ groups:
       - record: quorate:guest_reported_off
         expr: |
           group by (cluster, id, cause) (
-            last_over_time(quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost"}[90s]) > 0
-            or quorate_guest_off_timestamp_seconds{cause="node_lost"} > 0 and on (cluster, instance, node) quorate_node_info
+            (
+              last_over_time(quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost"}[90s])
+              or quorate_guest_off_timestamp_seconds{cause="node_lost"} and on (cluster, instance, node) quorate_node_info
+            ) > 0
           )
 
       # Those of them whose node is online, and reports their status. Guests of a node that is off are in NodeDown. HA has its own alerts
@@ -93,6 +95,7 @@ groups:
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
       # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen, or whose HA agent or manager is dead.
+      # When HA is armed again, its guests have no state until a manager runs, so a frozen one stays frozen for that time.
       - record: quorate:guest_down:seen
         expr: |
           quorate:guest_missing
@@ -101,7 +104,8 @@ groups:
           (
             quorate:guest_boot_timestamp_seconds
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
-            unless on (cluster, id) cluster_id_state:pve_ha_state:max{state="freeze"}
+            unless on (cluster, id)
+            (last_over_time(cluster_id_state:pve_ha_state:max{state="freeze"}[3m]) unless on (cluster, id) cluster_id_state:pve_ha_state:max{state!="freeze"})
             unless on (cluster, id) (quorate_guest_off_timestamp_seconds{cause="ha"} and on (cluster, node) quorate_ha_condition_seconds{condition="agent"} > 60)
             unless on (cluster, id)
             (quorate_guest_off_timestamp_seconds{cause="ha"} and on (cluster) quorate_ha_condition_seconds{condition=~"manager|no_master"} > 120)

@@ -54,8 +54,9 @@ route:
 inhibit_rules:
   # First the cluster must answer and have quorum. Before that, the other alerts are wrong or do not help.
   - source_matchers: [alertname = ClusterUnreachable]
-    # It fires until a node has quorum, so it does not explain a VM that a node reports as halted before that.
-    target_matchers: ['subject =~ ".+"', subject != boot, 'alertname !~ "ClusterUnreachable|VMStoppedByError"']
+    # It fires until a node has quorum, so it does not explain a VM that a node reports as halted before that. A loss of
+    # quorum fires beside it only if it came first. Its message names the guests, and may not have got out yet.
+    target_matchers: ['subject =~ ".+"', subject != boot, 'alertname !~ "ClusterUnreachable|ClusterQuorumLost|VMStoppedByError"']
     equal: [cluster]
   - source_matchers: [alertname = ClusterQuorumLost]
     # Guests continue to run without quorum, so it does not explain what happens to their disks, or to their node later. The two

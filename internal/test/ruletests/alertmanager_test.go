@@ -237,6 +237,11 @@ var faults = []fault{
 		told:  []string{"ClusterUnreachable"}, others: []string{`QuorateDown{node="pve3"}`},
 	},
 	{
+		name:  "the last node stops answering after the loss of quorum",
+		fires: []string{`ClusterQuorumLost`, `ClusterUnreachable`, `NodeDown{node="pve2",guests="off"}`},
+		told:  []string{"ClusterQuorumLost", "ClusterUnreachable"},
+	},
+	{
 		name:  "two partitions with quorum",
 		fires: []string{`ClusterSplitView`, `CorosyncExpectedVotesForced`, `ClusterQuorumAtRisk`, `CorosyncTokenLosses`, `HAServiceError{id="qemu/100"}`, `NodeDown{node="pve3"}`},
 		told:  []string{"ClusterSplitView", "HAServiceError", "NodeDown"},
