@@ -20,6 +20,9 @@ func TestLabComposeOnANewDebian(t *testing.T) {
 	testkit.ReleaseOnly(t)
 	s := newComposeSite(t)
 	s.cluster.SetConfig(105, "tags", "web")
+	team := &chat{name: "the team's ntfy"}
+	serveUntilTheEnd(t, s.listen(t, otherAddress+":80"), team.handler(t, `{"id": "a"}`, showInNtfy))
+
 	s.pull(t, "../../..")
 	s.run(t, guideCommand(t, composeHeading, "install"))
 	s.editEnv(t, requiredEdits(s.token+"0", s.cluster.CAPEM()))
@@ -31,7 +34,7 @@ func TestLabComposeOnANewDebian(t *testing.T) {
 	s.run(t, guideCommand(t, composeHeading, "--test-alert"))
 	s.wantSecretsOnlyInContainers(t)
 	s.runScenario(t)
-	s.ntfy.await(t, `.*vm:105 \(guest5\) was lost with node pve3.*`)
+	team.await(t, `.*vm:105 \(guest5\) was lost with node pve3.*`)
 }
 
 // correctTheMistakes starts with a .env that has no address, and a wrong token. The commands of the guide must name each.
@@ -46,7 +49,7 @@ func (s *composeSite) correctTheMistakes(t *testing.T) {
 
 	s.editEnv(t, map[string]string{
 		`#ntfy://ntfy.sh/TOPIC`:         "ntfy://ntfy.sh/" + ntfyTopic,
-		`#tag:web ntfy://ntfy.sh/TOPIC`: "tag:web ntfy://ntfy.sh/" + ntfyTopic,
+		`#tag:web ntfy://ntfy.sh/TOPIC`: "tag:web ntfy://" + otherAddress + "/web?scheme=http",
 		`#pbs.example.com .*`:           otherAddress + " " + pbsToken,
 	})
 	s.run(t, upgradeCompose)
