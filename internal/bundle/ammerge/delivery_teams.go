@@ -72,7 +72,13 @@ func (d *Delivery) addTeams(e *entries, theirs, example config, loaded []alert) 
 			// An alert takes only the first of these routes, so a guest of two teams does not reach one address twice.
 			route := withContinue(newRoute(discardReceiver, "severity = "+severity))
 			copyTimes(route, example.route.Find(alert{"severity": severity})[0])
-			yamledit.Set(route, "routes", yamledit.Sequence(r.routes()...))
+			ofTeams := r.routes()
+			if severity == "critical" {
+				for _, one := range ofTeams {
+					yamledit.Set(one, "routes", yamledit.Sequence(lostGuestsRoute(r.name)))
+				}
+			}
+			yamledit.Set(route, "routes", yamledit.Sequence(ofTeams...))
 			routes = append(routes, route)
 
 			if severity == "critical" {
@@ -98,6 +104,15 @@ func (d *Delivery) addTeams(e *entries, theirs, example config, loaded []alert) 
 	// This route is there without teams too, because their alerts outlast the removal of the last line.
 	e.routes = append(e.routes, newRoute(discardReceiver, "alertname = "+alerts.TeamsAlert, "subject = "+teamsAlert()["subject"]))
 	return nil
+}
+
+// lostGuestsRoute collects the returns of the guests of a lost node, because each update is an urgent message. The loss of another node
+// has a group of its own, and so does not wait.
+func lostGuestsRoute(receiver string) *yaml.Node {
+	route := newRoute(receiver, "alertname = "+alerts.TeamsAlert, "cause = NodeDown")
+	yamledit.Set(route, "group_by", flowList("cluster", "alertname", "node"))
+	setText(route, "group_interval", "5m")
+	return route
 }
 
 func withContinue(route *yaml.Node) *yaml.Node {
@@ -131,7 +146,8 @@ func TeamMatchers(teams ...notify.Team) []string {
 		names = append(names, t.Tag+t.Pool)
 	}
 
-	matchers := []string{fmt.Sprintf(`tags =~ "(?i)(.*;)?(%s)(;.*)?"`, anyOf(names))}
+	// The web interface of Proxmox VE also accepts commas and spaces between the tags in the configuration of a guest.
+	matchers := []string{fmt.Sprintf(`tags =~ "(?i)(.*[;, ])?(%s)([;, ].*)?"`, anyOf(names))}
 	if teams[0].Pool != "" {
 		matchers = []string{fmt.Sprintf(`resource_pool =~ %q`, anyOf(names))}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/bundle/amroute"
@@ -56,6 +57,7 @@ func TestEachAddressGetsEachAlertOfItsGuestsOnce(t *testing.T) {
 		{down(), "admin"},
 		{down("tags=web"), "admin both night web"},
 		{down("tags=db;WEB;x", "resource_pool=shop"), "admin both night web"},
+		{down("tags=x,web y"), "admin both night web"},
 		{down("tags=web", "cluster=lab"), "admin both lab night web"},
 		{down("tags=web-ci;myweb;web2", "resource_pool=shop2"), "admin"},
 		{down("resource_pool=shop"), "admin both"},
@@ -72,6 +74,18 @@ func TestEachAddressGetsEachAlertOfItsGuestsOnce(t *testing.T) {
 	} {
 		if got := mailboxesOf(merged, c.alert); got != c.want {
 			t.Errorf("%v goes to %q, want %q", c.alert, got, c.want)
+		}
+	}
+}
+
+func TestOnlyTheUpdatesAboutTheGuestsOfOneLostNodeAreCollected(t *testing.T) {
+	root := must(yamledit.Parse(mergeTeams(t, withoutRoutes, "admin@example.com", "tag:web web@example.com").Text))
+	tree := must(amroute.Read(yamledit.Get(root, "route")))
+	for cause, want := range map[string]time.Duration{"NodeDown": 5 * time.Minute, "GuestStorageLost": time.Minute} {
+		route := tree.Find(guestAlert(alerts.TeamsAlert, "critical", "tags=web", "cause="+cause))[0]
+		isByNode := strings.Contains(yamledit.Canonical(route.Setting("group_by")), "node")
+		if got := route.Duration("group_interval"); got != want || isByNode != (cause == "NodeDown") || route.Receiver() != "quorate-tag:web-critical" {
+			t.Errorf("%s goes to %s each %s; by node: %t", cause, route.Receiver(), got, isByNode)
 		}
 	}
 }

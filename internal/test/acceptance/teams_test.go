@@ -106,6 +106,7 @@ func TestTwoTeamsAndTheAdministratorEachGetTheirMessages(t *testing.T) {
 
 	const (
 		diskFull     = `urgent CRITICAL pve: File system / in vm:101 \(web-cache\) is full`
+		diskFills    = `low WARNING pve: File system / in vm:101 \(web-cache\) is nearly full` // after its wait
 		backupFailed = `low WARNING pve: A backup on node pve2 failed`
 		nodeDown     = `urgent CRITICAL pve: Node pve3 is offline in the cluster`
 		webLost      = `urgent CRITICAL pve: vm:2\d\d \(web-\d+\) was lost with node pve3; nothing restarts it \(and 99 more\)`
@@ -127,8 +128,8 @@ func TestTwoTeamsAndTheAdministratorEachGetTheirMessages(t *testing.T) {
 	for _, title := range []string{diskFull, backupFailed, nodeDown, noFailover} {
 		admin.await(t, title)
 	}
-	admin.wantOnly(t, diskFull, backupFailed, nodeDown, noFailover)
-	web.wantOnly(t, diskFull, webLost)
+	admin.wantOnly(t, diskFull, diskFills, backupFailed, nodeDown, noFailover)
+	web.wantOnly(t, diskFull, diskFills, webLost)
 	shop.wantOnly(t, backupFailed, shopLost, noFailover)
 
 	if err := site.SetNodeDown(3, false); err != nil {
@@ -140,7 +141,9 @@ func TestTwoTeamsAndTheAdministratorEachGetTheirMessages(t *testing.T) {
 	}
 	const webIsBack = `urgent No longer reported: "pve: vm:2\d\d \(web-\d+\) was lost with node pve3.*" \(and 99 more\)`
 	web.await(t, webIsBack)
-	web.wantOnly(t, diskFull, webLost, webIsBack)
+	web.await(t, diskFills)
+	admin.await(t, diskFills)
+	web.wantOnly(t, diskFull, diskFills, webLost, webIsBack)
 	shop.wantOnly(t, backupFailed, shopLost, noFailover)
 
 	for team, foreign := range map[*chat]string{web: `shop-|other-|vm:10[234]`, shop: `web-|other-|vm:(10[14]|2\d\d)`} {
