@@ -17,7 +17,8 @@ var (
 			"2 if HA restarts it, and 3 if nothing does. Label cause is the alert about that fault, and cause_node its node.",
 		"cause", "cause_node", "id", "name", "tags", "resource_pool")
 	guestOwner = NewGauge(metricname.GuestOwnerInfo,
-		"Only for core-teams.yaml. 1 for each running guest with a tag or a resource pool. An exporter on a node has only the guests of that node.",
+		"Only for core-teams.yaml. 1 for each running guest with a tag or a resource pool, or 0 if it has the tag no-alert or an exception from GuestDown. "+
+			"An exporter on a node has only the guests of that node.",
 		"id", "name", "tags", "resource_pool")
 )
 
@@ -140,6 +141,13 @@ func (f MetricSet) hitsByStorages() map[hit]hitDetails {
 	return all
 }
 
+// addFullPool adds the guests that may have a disk in a full pool of Ceph. No other metric lists them.
+func (t teamFacts) addFullPool(guests []pve.Guest) {
+	for _, g := range guests {
+		t.hits[hit{"CephPoolFull", "", g.ID().Label()}] = hitDetails{g.Name, hitPlain}
+	}
+}
+
 // addTeamFacts adds the series for the guests that can belong to a team.
 func (a AlertScrape) addTeamFacts(m *Metrics) {
 	for h, details := range a.teams.hits {
@@ -155,7 +163,7 @@ func (a AlertScrape) addTeamFacts(m *Metrics) {
 	for _, id := range a.teams.running {
 		guest, _ := pve.ParseGuestID(id)
 		if o := a.owners.labels(hitsKey, guest.VMID, "", false, a.now); o.canBeTeam() {
-			m.Add(guestOwner, 1, id, o.Name, o.Tags, o.Pool)
+			m.Add(guestOwner, boolean(!a.mayBeOff(guest.VMID)), id, o.Name, o.Tags, o.Pool)
 		}
 	}
 }

@@ -35,6 +35,7 @@ func (s *Scrape) addAffectedGuests(m *Metrics, state cluster.State) {
 	for _, g := range verdict.GuestsBeforeReset(state, state.SourceNode) {
 		m.Add(guestAffected, 1, g.Node, g.ID().Label(), g.Name, "reset", "")
 	}
+	s.onFullPool = verdict.GuestsThatMayUseFullPool(withDisks)
 
 	if verdict.LacksCeph(state) {
 		m.Add(nodeLacksCeph, 1, state.SourceNode)

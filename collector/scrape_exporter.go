@@ -168,6 +168,7 @@ type Scrape struct {
 	conclusions Metrics             // the derived and the judged metrics
 	quorumAt    time.Time           // see cluster.State
 	lastAnswer  *cluster.LastAnswer // see cluster.State
+	onFullPool  []pve.Guest         // see verdict.GuestsThatMayUseFullPool
 }
 
 // Scrape runs the selected collectors at the same time, and returns when all have ended.

@@ -112,6 +112,7 @@ func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily 
 	facts.omitOldStatuses()
 	e := s.exporter
 	forCore := NewAlertScrape(e.opts.Now(), facts, e.settings(facts), e.sources.Owners, &e.pastFaults)
+	forCore.teams.addFullPool(s.onFullPool)
 
 	if r.Copies > 0 {
 		var mark Metrics

@@ -127,6 +127,21 @@ func blockingCephFault(c *cluster.Ceph) CephFault {
 	return ""
 }
 
+// GuestsThatMayUseFullPool returns the watched guests that run with disks in Ceph while a pool is full. It returns none during another
+// fault that blocks Ceph: a full OSD also makes the pools full.
+func GuestsThatMayUseFullPool(s cluster.State) (all []pve.Guest) {
+	if !s.Ceph.HasCheck(cephhealth.PoolFull) || blockingCephFault(s.Ceph) != "" {
+		return nil
+	}
+
+	for _, g := range watchedGuests(s) {
+		if storages, _ := disksOn(s, g); mayUseFullPool(s, storages) {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
 // LacksCeph reports whether SourceNode has no access to Ceph: its exporter reaches no monitor, and either Proxmox VE has lost a storage of
 // RBD there too, or the network is down. The exporter alone may only lack its key.
 func LacksCeph(s cluster.State) bool {

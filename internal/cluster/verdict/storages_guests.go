@@ -127,18 +127,22 @@ func diskCondition(s cluster.State, g pve.Guest, critical []StorageCondition) (C
 	}
 
 	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p cluster.LocalPool) bool { return p.Node == g.Node && isPoolBroken(p) })
+	mayUseBrokenPool := !known && onBrokenNode
+	if mayUseBrokenPool || mayUseFullPool(s, storages) {
+		return Condition{cluster.Unknown, "may hang"}, true
+	}
+	return Condition{}, false
+}
+
+// mayUseFullPool reports whether a pool is full, and one of the storages is in Ceph. The health check does not name the pool.
+func mayUseFullPool(s cluster.State, storages []string) bool {
 	inCeph := func(name string) bool {
 		if s.Failover == nil {
 			return slices.ContainsFunc(s.Storages, func(v cluster.Storage) bool { return v.Name == name && v.InCeph() })
 		}
 		return s.Failover.Storages[name].InOwnCeph()
 	}
-	mayUseBrokenPool := !known && onBrokenNode
-	mayUseFullPool := s.Ceph.HasCheck(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
-	if mayUseBrokenPool || mayUseFullPool {
-		return Condition{cluster.Unknown, "may hang"}, true
-	}
-	return Condition{}, false
+	return s.Ceph.HasCheck(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph)
 }
 
 // onlySourceNodeMayLackCeph reports whether Ceph is silent and SourceNode is known to be cut off from it. The other nodes may still reach Ceph.

@@ -34,6 +34,19 @@ func teamCases() []teamCase {
 
 	return []teamCase{
 		{name: "a node reboots", begin: func(r *restartRun) { r.rebootFaultyNode() }, lasts: 8 * time.Minute},
+		{name: "guests are migrated", lasts: 6 * time.Minute, begin: func(r *restartRun) {
+			r.move(r.haGuest())
+			r.move(r.plainGuest())
+		}},
+		{name: "the nodes reboot one after another", lasts: 25 * time.Minute, begin: func(r *restartRun) {
+			for i, n := range r.nodes {
+				r.after(time.Duration(i)*7*time.Minute+tick, func() { r.powerDown(n, func() { r.bootLater(n) }) })
+			}
+		}},
+		{name: "a tag is edited during the alert", lasts: 12 * time.Minute, want: lost, begin: func(r *restartRun) {
+			dies(r)
+			r.after(3*time.Minute, func() { r.plainGuest().tags += ";edited" })
+		}},
 		{name: "a node dies", begin: dies, lasts: 8 * time.Minute, want: lost},
 		{name: "a failover fails", lasts: 10 * time.Minute, want: lost, begin: func(r *restartRun) {
 			r.haGuest().broken = true
@@ -47,6 +60,10 @@ func teamCases() []teamCase {
 			r.plainGuest().tags += ";no-alert"
 			r.after(time.Minute, func() { dies(r) })
 		}},
+		{name: "a lost guest has an exception", lasts: 4 * time.Minute, want: lost[:1], begin: func(r *restartRun) {
+			(&offerRun{restartRun: r}).setFile("alerts: {GuestDown: {except: {tags: [team-srv-ab]}}}")
+			dies(r)
+		}},
 		{
 			name: "a node does not return from its reboot", lasts: 18 * time.Minute, want: []string{"NodeNotBack srv-aa", "NodeNotBack srv-ab"},
 			begin: func(r *restartRun) { r.powerDown(r.faultyNode(), func() {}) },
@@ -56,12 +73,20 @@ func teamCases() []teamCase {
 			begin: func(r *restartRun) { r.cutPowerOf(r.nodes[1:]) },
 		},
 		{
+			name: "two nodes die, and a guest may be off", lasts: 15 * time.Minute, want: allGuestsBy("ClusterQuorumLost")[:2],
+			begin: func(r *restartRun) {
+				r.guests[2].tags += ";no-alert"
+				r.after(11*time.Minute, func() { r.cutPowerOf(r.nodes[1:]) })
+			},
+		},
+		{
 			name: "all nodes die", lasts: 15 * time.Minute, want: allGuestsBy("ClusterUnreachable"),
 			begin: func(r *restartRun) { r.cutPowerOf(r.nodes) },
 		},
 		{name: "the NAS is lost", begin: func(r *restartRun) { r.holdUntilRepair(storageAway) }, lasts: 11 * time.Minute, want: allGuestsBy("GuestStorageLost")},
 		{name: "Ceph is paused", cluster: ceph, begin: pauseCeph, lasts: 5 * time.Minute, want: allGuestsBy("CephIOPaused")},
 		{name: "PGs do not peer", cluster: ceph, begin: begins(pgsPeering), lasts: 5 * time.Minute, want: allGuestsBy("CephPGsInactive")},
+		{name: "a pool is full", cluster: ceph, begin: begins(poolFull), lasts: 5 * time.Minute, want: allGuestsBy("CephPoolFull")},
 		{name: "an OSD is full", cluster: ceph, lasts: 5 * time.Minute, want: allGuestsBy("CephHealthError"), begin: func(r *restartRun) {
 			c := conditions()[slices.IndexFunc(conditions(), func(c condition) bool { return c.kind == osdFull })]
 			r.shape.guestsPerNode = 1 // an event selects its object with this number
