@@ -54,10 +54,11 @@ func (p Client) ValuesInCluster(ctx context.Context, cluster, label string) ([]s
 	return prometheusData[[]string](ctx, p, request{path: "/api/v1/label/" + url.PathEscape(label) + "/values", query: query})
 }
 
-// UnnamedGuests returns the guests that have no name now, with those that they had in the last 30 days. Proxmox VE reports no name for a
-// guest of a node that is down, and nothing if the whole cluster is.
-func (p Client) UnnamedGuests(ctx context.Context) ([]pve.Guest, error) {
-	return p.queryGuests(ctx, "group by (id, name) (last_over_time("+namedGuests+"[30d])) unless on (id) "+namedGuests)
+// GuestsOnceNamed returns the guests that have no name now, and had this one in the last 30 days. Proxmox VE reports no name for a guest
+// of a node that is down, and nothing if the whole cluster is.
+func (p Client) GuestsOnceNamed(ctx context.Context, name string) ([]pve.Guest, error) {
+	const query = `group by (id, name) (last_over_time(pve_guest_info{job=~".+", name=%q}[30d])) unless on (id) ` + namedGuests
+	return p.queryGuests(ctx, fmt.Sprintf(query, name))
 }
 
 // withClusterLabel adds a matcher for the label "cluster" to each selector of a query.

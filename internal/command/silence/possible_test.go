@@ -7,9 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/prom"
@@ -23,10 +26,11 @@ func startPrometheus(t *testing.T) prom.Client {
 	testkit.Slow(t)
 	var series strings.Builder
 	for _, name := range []string{
-		`pve_guest_info{job="quorate@hq",cluster="hq",id="qemu/100",name="mail",node="pve1"}`,
+		`pve_guest_info{job="quorate@hq",cluster="hq",id="qemu/100",name="mail",node="pve1",tags="prod;web"}`,
 		`pve_guest_info{job="quorate@lab",cluster="lab",id="lxc/200",name="mail",node="lab1"}`,
 		`pve_node_info{cluster="hq",id="node/pve2",node="pve2"}`,
 		`pve_storage_info{cluster="hq",storage="backups"}`,
+		`quorate_zfs_pool_state{cluster="hq",pool="tank"}`,
 	} {
 		fmt.Fprintf(&series, "%s 1 %d\n", name, time.Now().Add(-72*time.Hour).Unix())
 	}
@@ -39,8 +43,8 @@ func startPrometheus(t *testing.T) prom.Client {
 	for name, text := range map[string]string{
 		"series":         series.String() + "# EOF\n",
 		"core.yaml":      string(core),
-		"own.yaml":       "groups: [{name: own, rules: [{alert: Own, expr: own_fault}]}]",
-		"prometheus.yml": "rule_files: [core.yaml, own.yaml]",
+		"own.yaml":       "groups: [{name: own, interval: 1s, rules: [{alert: Own, expr: own_fault}, {alert: OwnFiring, expr: own_fault or vector(1)}]}]",
+		"prometheus.yml": "{rule_files: [core.yaml, own.yaml], global: {external_labels: {site: north}}}",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -60,8 +64,11 @@ func startPrometheus(t *testing.T) prom.Client {
 
 	p := prom.Direct(address, "").WithBundleNames()
 	testkit.Poll{Every: 100 * time.Millisecond, Limit: time.Minute}.Eventually(t, func() error {
-		_, err := p.AlertRules(t.Context())
-		return err
+		rules, err := p.AlertRules(t.Context())
+		if !slices.ContainsFunc(rules, func(r v1.AlertingRule) bool { return r.Name == "OwnFiring" && len(r.Alerts) > 0 }) {
+			return errors.Join(err, errors.New("OwnFiring does not fire"))
+		}
+		return nil
 	})
 	return p
 }
@@ -90,15 +97,33 @@ func TestOnlyASilenceThatCanMatchNothingIsRefused(t *testing.T) {
 	p := startPrometheus(t)
 	for _, text := range []string{
 		"node:pve2", "guest:100", "guest:mail", "alert:NodeDown node:pve1", "alert:BackupFailed guest:100", "alert:ClusterUnreachable",
-		"storage=backups", "severity=warning", "alert:CephHealthWarning name=OSD_FLAGS", "alert:GuestStuck reason=hung", "serial=S1",
-		"alert:QuorateMonitoringBroken", "alert:Own team=web", "node:pve1 guest:100",
+		"storage=backups", "severity=warning", "pool=tank", "tags=prod;web", "alert:CephOSDDown node:pve1", "alert:HAMigrationFailed guest:100",
+		"alert:QuorateMonitoringBroken", "node:pve1 guest:100", "alert:NodeDown site=north",
 	} {
 		if got, err := selectionOf(t, text).ResolveIn(t.Context(), p, "hq"); err != nil || got.Labels["cluster"] != "hq" {
 			t.Errorf("%s gives %+v (%v)", text, got, err)
 		}
 	}
 
+	// Only a fault brings these values.
+	for _, text := range []string{"alert:CephHealthWarning name=OSD_FLAGS", "alert:GuestStuck reason=hung", "serial=S1", "alert:Own", "alert:Own team=web"} {
+		if got, err := selectionOf(t, text).ResolveIn(t.Context(), p, "hq"); !errors.Is(err, ErrUnchecked) || got.Labels["cluster"] != "hq" {
+			t.Errorf("%s gives %+v (%v), want a note", text, got, err)
+		}
+	}
+	for _, text := range []string{"alert:QuorateNoTargets", "alert:OwnFiring"} {
+		if got, err := selectionOf(t, text).ResolveIn(t.Context(), p, "hq"); err != nil || len(got.Labels) > 0 {
+			t.Errorf("%s gives %+v (%v), but the alert has no cluster", text, got, err)
+		}
+	}
+
 	for text, want := range map[string]string{
+		"alert:GuestNotBackedUp guest:100":  "no alert GuestNotBackedUp has a guest",
+		"alert:GuestDown node:pve1":         "no alert GuestDown has a node",
+		"alert:CephPoolFull pool=tank":      "no alert CephPoolFull has the label pool=tank",
+		"pool=shop":                         "a pool of guests has the label resource_pool",
+		"tags=web":                          "prod;web",
+		"site=south":                        "no alert has the label site=south",
 		"node:pve22":                        `the cluster hq has no node "pve22": use one of pve1, pve2`,
 		"node:lab1":                         `the cluster hq has no node "lab1"`,
 		"node=pve22":                        `the cluster hq has no node "pve22"`,

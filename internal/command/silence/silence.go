@@ -90,7 +90,7 @@ func (s Selection) selector(ctx context.Context, p prom.Client) (prom.Selector, 
 func findGuest(ctx context.Context, p prom.Client, guest pve.GuestSelector) (pve.Guest, error) {
 	guests, err := p.Guests(ctx)
 	if err == nil && !slices.ContainsFunc(guests, func(g pve.Guest) bool { return g.Name == guest.Name }) {
-		guests, err = p.UnnamedGuests(ctx)
+		guests, err = p.GuestsOnceNamed(ctx, guest.Name)
 	}
 	if err != nil {
 		return pve.Guest{}, fmt.Errorf("%w: write the ID of %s, such as vm:100", err, guest)

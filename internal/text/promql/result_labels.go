@@ -5,7 +5,13 @@ import "slices"
 // ResultHas reports whether all series of the result of an expression have a label. inSeries says that for the series of a selector.
 // A label in the list of `by` counts as present.
 func ResultHas(expr, label string, inSeries func(Selector) bool) bool {
-	return labelSearch{expr, label, inSeries}.inExpression(withoutBlanks(expr)) == present
+	return labelSearch{expr: expr, label: label, inSeries: inSeries}.inExpression(withoutBlanks(expr)) == present
+}
+
+// ResultCanHave reports whether any series of the result of an expression can have a label, whatever the selected series are.
+func ResultCanHave(expr, label string) bool {
+	search := labelSearch{expr: expr, label: label, inSeries: func(Selector) bool { return true }, isOneEnough: true}
+	return search.inExpression(withoutBlanks(expr)) == present
 }
 
 // A presence says whether the value of an expression has a label.
@@ -27,11 +33,19 @@ func presentIf(has bool) presence {
 type labelSearch struct {
 	expr, label string
 	inSeries    func(Selector) bool
+	isOneEnough bool // the label is present if one side of `or` has it
 }
 
 func (s labelSearch) inExpression(l tokenList) presence {
 	if parts := l.split(func(t Token) bool { return t.isOneOf("or") }); len(parts) > 1 {
-		return presentIf(!slices.ContainsFunc(parts, func(part tokenList) bool { return s.inExpression(part.afterMatching()) == missing }))
+		var found []presence
+		for _, part := range parts {
+			found = append(found, s.inExpression(part.afterMatching()))
+		}
+		if s.isOneEnough {
+			return presentIf(slices.Contains(found, present))
+		}
+		return presentIf(!slices.Contains(found, missing))
 	}
 	l = l.split(func(t Token) bool { return t.isOneOf("and", "unless") })[0] // the right side only filters
 

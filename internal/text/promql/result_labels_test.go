@@ -74,3 +74,15 @@ func TestParenthesesChangeNoLabelAndAnInvalidExpressionIsRead(t *testing.T) {
 		}
 	}
 }
+
+func TestOneSideOfOrIsEnoughForALabelThatAResultCanHave(t *testing.T) {
+	for expr, want := range map[string]bool{
+		"max by (cluster) (a) or max by (cluster, node) (b)": true,
+		"max by (cluster) (a) or absent(b)":                  false,
+		"count by (cluster) (group by (cluster, node) (a))":  false,
+	} {
+		if got := ResultCanHave(expr, "node"); got != want {
+			t.Errorf("%s can have the label node: %t", expr, got)
+		}
+	}
+}
