@@ -88,7 +88,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		var code int
 		switch {
 		case monitored != nil && cmp.Or(*prometheus, monitored.Prometheus) == "":
-			return exitFailed, errors.New("your Prometheus needs a login: add --name " + monitored.Name + " --prometheus https://USER:PASSWORD@HOST:PORT")
+			return exitFailed, fmt.Errorf("your Prometheus needs a login: set %s=https://USER:PASSWORD@HOST:PORT, and add --name %s", prometheusVariable, monitored.Name)
 		case monitored != nil && *prometheus == "":
 			code, err = readOne(prom.Direct(monitored.Prometheus, "").WithCluster(monitored.Name))
 		case monitored != nil:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/whatif"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/operation"
@@ -135,6 +136,9 @@ func (f monitoredFlags) reportFromExporter(
 	}
 
 	report, err := convert(answer)
+	if errors.Is(err, whatif.ErrNoForecast) {
+		return exitUnreachable, err
+	}
 	if err != nil {
 		return lookupFailure(err)
 	}

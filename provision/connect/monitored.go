@@ -112,8 +112,8 @@ func (m Monitored) Status(ctx context.Context, query url.Values) (nodestatus.Ans
 	switch {
 	case err != nil:
 		return answer, fmt.Errorf("the exporter of %s cannot be read: %w\n`quorate check` shows why, and `--host %s` reads the cluster over SSH", m.Name, err, m.Node)
-	case answer.Format != nodestatus.Format, query.Has(nodestatus.LoseParameter) && answer.Forecast == nil:
-		return answer, errors.New(m.Unit() + " runs another version of Quorate: run `quorate connect`")
+	case answer.Format != nodestatus.Format:
+		return answer, fmt.Errorf("%s runs another version of Quorate: run `quorate connect`, or read the cluster over SSH with `--host %s`", m.Unit(), m.Node)
 	}
 	return answer, nil
 }

@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
-	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/test/stored"
 )
 
@@ -62,7 +60,8 @@ func TestAnExporterThatCannotAnswerACommandIsNamed(t *testing.T) {
 	}
 
 	w.connect(w.host(1))
-	_, err := w.onlyMonitored().Status(t.Context(), url.Values{nodestatus.LoseParameter: {""}})
+	// The answer of 0.15.0 lacks a broken monitoring and an unknown forecast, so it would be a false all-clear.
+	_, err := w.onlyMonitored().Status(t.Context(), nil)
 	wantText(t, fmt.Sprint(err), "quorate@pve runs another version of Quorate: run `quorate connect`")
 
 	must(t, w.runUnit("stop", "quorate@pve"))

@@ -177,7 +177,10 @@ func (w *world) runUnit(verb, unit string) error {
 		return err
 	}
 	server := &http.Server{ErrorLog: log.New(io.Discard, "", 0), Handler: http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(out).Encode(nodestatus.Answer{Risks: []cluster.Problem{{Text: "these guests have no backup", Guests: []cluster.Guest{{ID: "vm:100", Name: "mail"}}}}})
+		_ = json.NewEncoder(out).Encode(nodestatus.Answer{
+			Format: 1, // that of 0.15.0
+			Risks:  []cluster.Problem{{Text: "these guests have no backup", Guests: []cluster.Guest{{ID: "vm:100", Name: "mail"}}}},
+		})
 	})}
 	w.servers[unit] = server
 	w.t.Cleanup(func() { _ = server.Close() })

@@ -127,5 +127,5 @@ func (g Guest) Result() string {
 // unknownIssue returns an issue for something that was not read. It makes the outcome unknown.
 func unknownIssue(text string) Issue {
 	return Issue{Code: cluster.FailoverUnknown, Text: text, outcome: OutcomeUnknown,
-		Fix: "`quorate what-if` reads more than the exporter, if it can log in over SSH"}
+		Fix: "`quorate what-if --host NODE` reads more than the exporter, over SSH"}
 }

@@ -89,10 +89,10 @@ func (r *Report) isLossARisk() bool {
 		isOpenRisk := p.Code == cluster.NodeLossNotTolerated && !p.Accepted
 		return isOpenRisk || p.Code == cluster.FailoverUnknown
 	}
-	return slices.ContainsFunc(r.Risks, notTolerated) || r.answer != nil && r.answer.IsLossARisk
+	return slices.ContainsFunc(r.Risks, notTolerated)
 }
 
-func (r *Report) isLossUnknown() bool { return r.answer != nil && r.answer.IsLossUnknown }
+func (r *Report) isLossUnknown() bool { return r.answer != nil && r.answer.UnknownLoss != "" }
 
 // State returns all that was read.
 func (r *Report) State() cluster.State { return r.state }

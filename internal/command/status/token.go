@@ -22,6 +22,9 @@ func OfTokenExporter(a nodestatus.Answer, name, unit string) *Report {
 	// No node can be asked instead, so a gap must show in the headline and in the exit code.
 	r.NotRead = a.NotRead
 	r.Unknown = append(r.Unknown, a.Gaps...)
+	if a.UnknownLoss != "" {
+		r.Unknown = append(r.Unknown, "whether the cluster survives the loss of a node: "+a.UnknownLoss)
+	}
 	if a.UnreadDisks != nil {
 		r.NotRead = append(r.NotRead, "the disks of "+human.ShortList(a.UnreadDisks)+", so far")
 	}

@@ -24,7 +24,7 @@ const (
 	// stands for each node in turn.
 	LoseParameter = "lose"
 	// Format is the version of Answer. Increase it if `quorate status` of another release would misread the JSON.
-	Format = 1
+	Format = 2
 )
 
 // An Answer has the problems and risks that an exporter has found, and the other data that `quorate status` prints.
@@ -50,9 +50,7 @@ type Answer struct {
 	LacksAccess bool     `json:"lacksAccess,omitempty"` // it reads no node, because of its token or a certificate
 	UnreadDisks []string `json:"unreadDisks,omitempty"` // the nodes whose pools or disks are not read yet
 	Monitoring  string   `json:"monitoring,omitempty"`  // why no alert can get out
-	// These two sum up the forecast for the loss of each node.
-	IsLossARisk   bool `json:"isLossARisk,omitempty"`
-	IsLossUnknown bool `json:"isLossUnknown,omitempty"`
+	UnknownLoss string   `json:"unknownLoss,omitempty"` // why it is unknown whether the cluster survives the loss of a node
 
 	Forecast *Forecast `json:"forecast,omitempty"` // nil without LoseParameter
 }
@@ -64,6 +62,8 @@ type Forecast struct {
 	Nodes     []cluster.Node    `json:"nodes"`
 	HasNoCeph bool              `json:"hasNoCeph"`
 	OSDsUp    map[int]bool      `json:"osdsUp"` // nil if Ceph was not read
+
+	GuestsReadAt time.Time `json:"guestsReadAt,omitzero"` // when the oldest configuration of an HA guest was read
 }
 
 // A Problem is a cluster.Problem with its note as finished text. The client cannot make the note itself, because the note depends on fields

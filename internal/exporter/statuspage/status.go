@@ -111,10 +111,7 @@ func (s statusSources) answer(accept []string) nodestatus.Answer {
 	if s.state.Remote {
 		answer.LacksAccess = s.state.AccessFault != ""
 		answer.UnreadDisks = s.state.UnknownDisks
-		for _, l := range forecast.Losses(s.state) {
-			answer.IsLossARisk = answer.IsLossARisk || len(l.Reasons) > 0
-			answer.IsLossUnknown = answer.IsLossUnknown || l.Unknown != ""
-		}
+		_, _, answer.UnknownLoss = forecast.ClassifyLosses(forecast.Losses(s.state))
 	}
 
 	if s.running.Unread != "" {

@@ -12,6 +12,9 @@ import (
 // newForecast returns the answers for the values of nodestatus.LoseParameter.
 func newForecast(s cluster.State, lose []string) *nodestatus.Forecast {
 	f := &nodestatus.Forecast{HasQuorum: s.HasQuorum(), Nodes: s.Nodes, HasNoCeph: s.Ceph != nil && s.Ceph.Absent}
+	if s.Failover != nil {
+		f.GuestsReadAt = s.Failover.GuestsReadAt
+	}
 	if s.Ceph.Runs() {
 		f.OSDsUp = map[int]bool{}
 		for _, o := range s.Ceph.OSDs {

@@ -87,6 +87,7 @@ func TestWhatIfHasTheForecastOfThePage(t *testing.T) {
 	shape{nodes: 3, guests: 6}.play(t, func(s *site) {
 		wantParts(t, s.whatIf(""), "If pve1 fails: the cluster survives", "If pve3 fails: the cluster survives")
 		wantParts(t, s.whatIf("pve3"), "the cluster survives", "starts on pve", "stays off: it is not under HA", "all data stays available")
+		wantParts(t, s.whatIf("pve3"), "not read: a change of an HA guest in the last ")
 		wantParts(t, s.whatIf("osd.0"), "If osd.0 fails: the cluster survives")
 		wantParts(t, s.whatIf("pve3 osd.0"), "fail together: unknown", "--host NODE asks Ceph")
 		wantParts(t, s.whatIf("pve2 pve3"), "fail together: the cluster does NOT survive")
@@ -116,10 +117,11 @@ func TestStatusFailsUnlessTheLossOfEachNodeIsSurvived(t *testing.T) {
 		s.AddNodeAffinity("pin", map[string]int{"pve2": 0}, true, "vm:101")
 		s.run(4 * time.Minute)
 		s.wantStatus(false, "healthy, but the loss of a node is a risk")
-	})
 
-	r := status.OfTokenExporter(nodestatus.Answer{IsLossUnknown: true}, "hq", "quorate@hq")
-	if r.OK() || !strings.Contains(r.Text(), "healthy, but it is unknown whether it survives") {
-		t.Errorf("OK is %t:\n%s", r.OK(), r.Text())
-	}
+		s.Inject(pvesim.Rule{Path: "/cluster/ha/rules", Status: http.StatusInternalServerError})
+		s.run(4 * time.Minute)
+		s.wantStatus(false, "healthy, but it is unknown whether it survives")
+		unknown := status.OfTokenExporter(s.answer(), "hq", "quorate@hq").Unknown
+		wantParts(t, fmt.Sprint(unknown), "whether the cluster survives the loss of a node: the configuration of the HA guests was not read")
+	})
 }

@@ -62,6 +62,7 @@ func (s *connectSite) wantCommandsWithoutFlags(t *testing.T) {
 	s.wantOutput(t, "quorate silence add --node pve4", `no node "pve4"`, "exit 1")
 	s.wantOutput(t, "quorate silence add --guest 105 --label cluster=pve --alertmanager http://localhost:9093", `no cluster "pve"`, "exit 1")
 	s.wantOutput(t, "quorate silence add --guest 104 --alertmanager http://localhost:9093", "cluster=home", "exit 0")
+	s.wantOutput(t, "quorate silence add --guest 105 --alert GuestNotBackedUp", "would match nothing", "exit 1")
 	s.endSilences(t)
 
 	for _, command := range []string{"status", "history", "what-if", "check", "silence list"} {
@@ -158,11 +159,16 @@ func TestLabCommandsOfTwoClustersOnARebuiltMachine(t *testing.T) {
 	s.ntfy.await(t, nodeDownTitle)
 	s.wantOutput(t, "quorate status --name home", "Cluster home: NOT HEALTHY", "pve3 is offline")
 	s.wantOutput(t, "quorate status --name lab", "Cluster lab: NOT HEALTHY", "no node answers")
+	s.wantOutput(t, "quorate what-if --name lab", "there is no forecast", "exit 3")
 	s.wantOutput(t, "quorate history --name home", "pve3")
 	s.wantOutput(t, "quorate history --name lab | grep -c pve3", `(?m)^0$`)
 	s.wantOutput(t, "quorate silence add --name home --node pve3", "NodeDown: ", "exit 0")
 	s.wantOutput(t, "quorate silence add --name lab --guest guest1", "cluster=lab", "exit 0")
 	s.wantOutput(t, "quorate silence list --name lab | grep -c cluster=", `(?m)^1$`)
+
+	s.sh(t, "systemctl kill --signal=STOP quorate@lab")
+	s.wantOutput(t, "quorate status --name lab --timeout 2s", "the exporter of lab cannot be read", "exit 3")
+	s.sh(t, "systemctl kill --signal=CONT quorate@lab")
 
 	s.sh(t, "systemctl stop prometheus")
 	s.wantOutput(t, "quorate silence add --name home --node pve2", "the names are not checked", "exit 0")
