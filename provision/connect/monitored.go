@@ -22,7 +22,7 @@ import (
 )
 
 // ErrNeedsRoot means that the command has set up this machine, and that this user may not read how.
-var ErrNeedsRoot = errors.New("only root can read what `quorate connect` has set up on this machine: run this as root")
+var ErrNeedsRoot = errors.New("only root can read which clusters this machine monitors: run this as root")
 
 // A Monitored is a cluster that the command has set up on this machine, as other commands need it.
 type Monitored struct {
@@ -97,7 +97,7 @@ func (m Monitored) Client(ctx context.Context) (prom.Client, error) {
 		return p, fmt.Errorf("only Prometheus has the address of Alertmanager, and it cannot be read: %w: %s", err, advice)
 	}
 	if len(all) == 0 {
-		return p, errors.New("there is no Alertmanager in the configuration of Prometheus: run `quorate check`, or " + advice)
+		return p, errors.New("there is no Alertmanager in the configuration of Prometheus: " + advice)
 	}
 	p.Alertmanager, _ = p.AddressFromHere(*all[0])
 	return p.WithLocalLogins(), nil

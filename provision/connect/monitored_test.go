@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/exporter/alertpath"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/stored"
 )
 
@@ -60,13 +63,34 @@ func TestAnExporterThatCannotAnswerACommandIsNamed(t *testing.T) {
 	}
 
 	w.connect(w.host(1))
-	// The answer of 0.15.0 lacks a broken monitoring and an unknown forecast, so it would be a false all-clear.
-	_, err := w.onlyMonitored().Status(t.Context(), nil)
-	wantText(t, fmt.Sprint(err), "quorate@pve runs another version of Quorate: run `quorate connect`")
+	status := func() error {
+		_, err := w.onlyMonitored().Status(t.Context(), nil)
+		return err
+	}
+	connect := func(advice.Reason) { w.connect("") }
 
 	must(t, w.runUnit("stop", "quorate@pve"))
-	_, err = w.onlyMonitored().Status(t.Context(), nil)
-	wantText(t, fmt.Sprint(err), "connection refused", "`quorate check`", "--host "+w.host(1))
+	advice.Follow(t, "shows why, and `--host", status, func(reason advice.Reason) {
+		wantText(t, reason.Value("--host"), w.host(1))
+		must(t, w.runUnit("start", "quorate@pve"))
+	})
+
+	must(t, os.Remove(w.Path("/etc/quorate/pve/"+secure.PageSecrets)))
+	advice.Follow(t, "its login is missing", status, connect)
+}
+
+// The answer of 0.15.0 lacks a broken monitoring and an unknown forecast, so it would be a false all-clear.
+func TestTheAnswerOfAnOlderExporterIsRefused(t *testing.T) {
+	w := newWorld(t)
+	must(t, os.WriteFile(w.program, []byte("0.15.0"), 0o755))
+	w.connect(w.host(1))
+	must(t, os.WriteFile(w.program, []byte("a new program"), 0o755))
+
+	status := func() error {
+		_, err := w.onlyMonitored().Status(t.Context(), nil)
+		return err
+	}
+	advice.Follow(t, "runs another version of Quorate", status, func(advice.Reason) { w.connect("") })
 }
 
 func TestAServiceThatAlertmanagerLacksIsRefusedWithoutAFile(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/advice"
 )
 
 // The message about a rejected token gives this advice.
@@ -30,6 +32,13 @@ func TestAMachineWithoutItsFilesNamesTheOldToken(t *testing.T) {
 	must(t, w.runUnit("stop", "quorate@pve"))
 	rebuilt := newWorld(t)
 	rebuilt.clusters = w.clusters
-	wantText(t, rebuilt.connect(w.host(1)), "`pveum user token remove monitor@pve "+old+"`")
-	wantText(t, w.tokens(), old)
+	connect := rebuilt.noteOf(rebuilt.newRun(w.host(1)), "earlier setup")
+	advice.Follow(t, "of an earlier setup stays", connect, func(reason advice.Reason) {
+		wantText(t, w.tokens(), old)
+		w.onNode(reason.Command("pveum user token remove"))
+	})
+	if strings.Contains(w.tokens(), old) {
+		t.Errorf("the advice does not remove %s", old)
+	}
+	rebuilt.wantWorking("pve", 3)
 }

@@ -176,9 +176,13 @@ func (w *world) runUnit(verb, unit string) error {
 	if err != nil {
 		return err
 	}
+	format := nodestatus.Format
+	if w.read(programFile) == "0.15.0" {
+		format = 1
+	}
 	server := &http.Server{ErrorLog: log.New(io.Discard, "", 0), Handler: http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(out).Encode(nodestatus.Answer{
-			Format: 1, // that of 0.15.0
+			Format: format,
 			Risks:  []cluster.Problem{{Text: "these guests have no backup", Guests: []cluster.Guest{{ID: "vm:100", Name: "mail"}}}},
 		})
 	})}
