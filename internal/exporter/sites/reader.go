@@ -38,6 +38,7 @@ type Line struct {
 	Cluster, PageURL string
 	Text             string
 	Severity         cluster.Severity
+	IsLoading        bool
 }
 
 // A Reader reads the other exporters of the machine. It is safe for concurrent use. A nil Reader has no lines.
@@ -91,6 +92,7 @@ func (e *exporter) line() Line {
 	switch {
 	case errors.Is(err, history.ErrLoading):
 		l.Text = "unknown, its exporter has not answered yet"
+		l.IsLoading = true
 	case err != nil:
 		e.log.Debug("the state of another cluster is unknown", "cluster", e.Cluster, "err", err)
 		l.Text = "unknown, its exporter does not answer"

@@ -62,10 +62,10 @@ func TestAClusterIsHealthyOnlyWithAFreshAnswerOfItsOwnExporter(t *testing.T) {
 			var got Line
 			testkit.Poll{Every: 10 * time.Millisecond, Limit: time.Minute}.Until(t, "the end of the read", func() bool {
 				got = r.Read(t.Context())()[0]
-				return got.Text != notYet || tt.want == notYet
+				return !got.IsLoading || tt.want == notYet
 			})
 
-			want := Line{Cluster: "lab", PageURL: site.PageURL, Text: tt.want, Severity: cluster.Unknown}
+			want := Line{Cluster: "lab", PageURL: site.PageURL, Text: tt.want, Severity: cluster.Unknown, IsLoading: tt.want == notYet}
 			if tt.want == "healthy" {
 				want.Severity = cluster.OK
 			}

@@ -3,7 +3,7 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
-const quickRefreshEvery = 3000; // while a migration runs, or the alerts or a card are loading
+const quickRefreshEvery = 3000; // while a migration runs, or the alerts, a card or another cluster are loading
 const firstLoadingDelay = 700; // while the past is loading
 let loadingRefreshes = 0; // in a row
 const exporterPort = "9921";
@@ -295,7 +295,7 @@ function replaceVerdict(word) {
 // refreshDelay grows while the past is loading. More guests make that take longer, and make each refresh dearer. With a fixed delay,
 // the cost would grow with their square.
 function refreshDelay() {
-  const usual = document.querySelector(".migration progress, .card.loading, header[data-loading]") ? quickRefreshEvery : refreshEvery;
+  const usual = document.querySelector(".migration progress, .card.loading, #sites .loading, header[data-loading]") ? quickRefreshEvery : refreshEvery;
   if (document.querySelector("#overview [data-loading]")) return Math.min(firstLoadingDelay * 1.5 ** loadingRefreshes++, usual);
   loadingRefreshes = 0;
   return usual;
