@@ -65,7 +65,7 @@ func alertInputs() []alertInput {
 		{alert: "CephMonDown", metric: cephMonQuorum.Name, labels: "ceph_daemon", healthy: 1, keepsHealth: true},
 		{alert: "CephOSDDown", metric: osdDown.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
 		{alert: "CephOSDFlapping", metric: osdFlapping.Name, labels: "ceph_daemon osd_host", keepsHealth: true},
-		{alert: "CephPGsInactive", metric: pgsUnavailable.Name, keepsHealth: true},
+		{alert: "CephPGsInactive", metric: pgsUnavailable.Name},
 		{alert: "CephPGsInactive", metric: guestAffected.Name, where: is("cause", string(verdict.TooFewOSDs))},
 		{alert: "CephIOPaused", metric: cephPaused.Name},
 		{alert: "CephNodeCutOff", metric: nodeLacksCeph.Name, labels: "node"},

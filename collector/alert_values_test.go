@@ -66,13 +66,13 @@ func TestTheExcuseOfAHealthCheckAppliesToTheCore(t *testing.T) {
 	}
 }
 
-// Prometheus keeps a series for 5 minutes if it vanishes during its restart. So one scrape with a stale PG would fire the alert.
-func TestActivePGsHaveASeriesForTheirAlert(t *testing.T) {
+// The core of 0.15.0, which runs during each upgrade, counts each such series as a fault, whatever its value.
+func TestActivePGsHaveNoSeriesForTheirAlert(t *testing.T) {
 	var m Metrics
 	m.Add(pgsUnavailable, 0)
 
-	if got := faultsOf(t, &m, nil, "CephPGsInactive", "alert"); got == nil {
-		t.Error("there is no series")
+	if got := faultsOf(t, &m, nil, "CephPGsInactive", "alert"); got != nil {
+		t.Error("there is a series")
 	}
 }
 
