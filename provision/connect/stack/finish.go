@@ -203,7 +203,9 @@ func (s *Stack) describe(proof promcheck.Proof) (text string, isProven bool) {
 			problems = append(problems, item)
 		case check.Failed, check.Unknown:
 			problems = append(problems, item)
-			faults++
+			if !s.isAboutOtherCluster(item) {
+				faults++
+			}
 		}
 	}
 	isProven = faults == 0 || s.alertmanager.owner == elsewhere && faults == proof.UnreadAlertmanagers // as with a login
@@ -218,6 +220,11 @@ func (s *Stack) describe(proof promcheck.Proof) (text string, isProven bool) {
 		}
 	}
 	return text, isProven
+}
+
+// isAboutOtherCluster reports whether an item is about the nodes of another connected cluster. If that one is off, alerts still get out.
+func (s *Stack) isAboutOtherCluster(item check.Item) bool {
+	return slices.ContainsFunc(s.want.Clusters, func(c cluster) bool { return c.Name != s.settings.Cluster && promcheck.IsAboutNodesOf(item, c.Name) })
 }
 
 // awaitScrape returns when Prometheus has scraped the exporter of this run. Until then, the checks cannot tell that its target is one of

@@ -19,6 +19,17 @@ func TestTheLineAboveAWarningCountsThePassedChecks(t *testing.T) {
 	}
 }
 
+func TestAClusterThatIsOffFailsOnlyItsOwnRun(t *testing.T) {
+	proof := promcheck.Proof{Report: check.Report{Items: []check.Item{{Name: "nodes of home", State: check.Failed, Found: "reads no node"}}}}
+	for run, want := range map[string]bool{"home": false, "north": true} {
+		s := &Stack{settings: Settings{Cluster: run}, want: setup{Clusters: []cluster{{Name: "home"}, {Name: "north"}}}}
+		s.alertmanager.owner = ours
+		if text, isProven := s.describe(proof); isProven != want || !strings.Contains(text, "reads no node") {
+			t.Errorf("in the run for %s, proven: %t\n%s", run, isProven, text)
+		}
+	}
+}
+
 func TestCriticalAlertsThatTakeANewWayGetATest(t *testing.T) {
 	const phone, mail = "ntfy://ntfy.example/a", "me@example.com"
 	for _, c := range []struct {

@@ -91,9 +91,9 @@ func (s snapshot) checkClusters() []check.Item {
 			of = " of " + label
 		}
 		if whole.hasRemote() {
-			items = append(items, s.checkRemote("nodes"+of, whole)...)
+			items = append(items, s.checkRemote(nodesItem+of, whole)...)
 		} else {
-			items = append(items, s.checkNodes("nodes"+of, whole)...)
+			items = append(items, s.checkNodes(nodesItem+of, whole)...)
 		}
 		items = append(items, s.checkCephJob("Ceph job"+of, clusters[label]))
 	}
@@ -229,4 +229,11 @@ func (s snapshot) checkCephJob(name string, c cluster) check.Item {
 	}
 	return failed(name, "no job scrapes the metrics of Ceph, so no alert about Ceph can fire",
 		"add a job with the same targets and `metrics_path: /ceph`; it does no harm in a cluster without Ceph")
+}
+
+const nodesItem = "nodes"
+
+// IsAboutNodesOf reports whether an item says if the nodes of one of several clusters are read.
+func IsAboutNodesOf(item check.Item, cluster string) bool {
+	return item.Name == nodesItem+" of "+cluster
 }
