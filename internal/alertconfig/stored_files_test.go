@@ -75,6 +75,36 @@ func TestStoredLimitsAndExceptionsKeepTheirMeaning(t *testing.T) {
 	}
 }
 
+func TestStoredObjectsOfOneNodeOrVMKeepTheirMeaning(t *testing.T) {
+	s := readSettings(t, string(stored.Read(t, "1355c151/alerts.yaml")))
+	s.Cluster = "lab"
+	for object, want := range map[normal.Object]float64{
+		{VMID: 100, MountPoint: "/data"}: 0.94,
+		{VMID: 101, MountPoint: `D:\`}:   0.94,
+		{VMID: 101, MountPoint: "/data"}: 0.9,
+	} {
+		if got := s.Limit("VMDiskNearFull", object); math.Abs(got-want) > 1e-9 {
+			t.Errorf("%+v has the limit %v, want %v", object, got, want)
+		}
+	}
+	if !s.Excuses("VMDiskFull", normal.Object{VMID: 102, MountPoint: "/boot"}) {
+		t.Error("/boot is not excused in each VM")
+	}
+
+	for alert, object := range map[string]normal.Object{
+		"ZFSPoolDegraded":    {Node: "pve2", Pool: "scratch"},
+		"StorageUnavailable": {Node: "pve1", Storage: "usb"},
+		"DiskWearOut":        {Node: "pve1", Serial: "S00101"},
+		"NodeServiceDown":    {Node: "pve3", Service: "chrony"},
+	} {
+		elsewhere := object
+		elsewhere.Node = "pve4"
+		if !s.Excuses(alert, object) || s.Excuses(alert, elsewhere) {
+			t.Errorf("%s is not excused for just %+v", alert, object)
+		}
+	}
+}
+
 func TestTheRulesTakeTheStoredLimitsAndLabels(t *testing.T) {
 	config, err := Parse(stored.Read(t, "b245259e/alerts.yaml"))
 	if err != nil {

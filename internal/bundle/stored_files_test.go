@@ -36,6 +36,11 @@ func TestStoredSettingsOpenWhole(t *testing.T) {
 			Beside:       []metricname.Exporter{"ceph"},
 			Stored:       true,
 		},
+		"1355c151/settings.yaml": {
+			Clusters: []Cluster{{Name: "home", Nodes: []string{"localhost"}, AlertsFile: "/etc/quorate/pve/alerts.yaml"}},
+			Rules:    "core",
+			Stored:   true,
+		},
 	} {
 		got, err := ReadSettings(filepath.Dir(stored.Copy(t, file)))
 		if err != nil || !reflect.DeepEqual(got, want) {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/guestwatch"
 	"github.com/quorate/quorate/internal/pve/nodefacts"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/test/stored"
@@ -21,13 +22,15 @@ const (
 	stateWithAToken = "24f8d7a6/faults.0"
 	// In this state of the cluster home, pve3 is offline, and vm:100 has crashed with the tags prod and team-web.
 	stateWithOwners = "b245259e/faults.1"
+	// This state has stuck guests, a missing and a corrupt backup, and a fault of the monitoring.
+	stateWithGuests = "1355c151/state-token.json"
 )
 
 func storedStates() []string {
 	return []string{
 		"687bd9d4/faults.0", "687bd9d4/faults.1", "6aba823f/faults.1",
 		stateWithAToken, "24f8d7a6/state-backups.json", "24f8d7a6/state-failover.json", "24f8d7a6/state-service.json",
-		stateWithOwners,
+		stateWithOwners, stateWithGuests,
 	}
 }
 
@@ -43,6 +46,7 @@ func continued(t *testing.T, saved []byte) (*Store, collector.Sources) {
 	now := func() time.Time { return time.Date(2027, 1, 9, 8, 0, 0, 0, time.UTC) }
 	src := tokenSources(t, pve.Config{Endpoints: []string{"https://127.0.0.1:8006"}, Auth: pve.Auth{TokenID: "a@pve!b", TokenSecret: pve.NewSecret("c")}}, now)
 	src.PVE.Nodes.Facts = nodefacts.NewCluster(nil, true, now, slog.New(slog.DiscardHandler))
+	src.PVE.Guests = guestwatch.New(guestwatch.Auto, now, func() {}, slog.New(slog.DiscardHandler))
 
 	s := mustOpen(t, string(saved))
 	_, trackerErr := s.NewTracker(now())
@@ -58,7 +62,7 @@ func TestStoredFilesOpenWhole(t *testing.T) {
 		text := storedState(t, file)
 		s, _ := continued(t, text)
 		for name, one := range s.sections {
-			hasNoPart := name == nodeFacts || name == alertsFile || name == ofCluster
+			hasNoPart := name == nodeFacts || name == alertsFile || name == alertPath || name == ofCluster
 			if one.part == nil && one.data != nil && !hasNoPart {
 				t.Errorf("%s: no part reads the section %s", file, name)
 			}
@@ -76,11 +80,19 @@ func TestTheStoredFactsOfNodesReachTheirReader(t *testing.T) {
 	}
 }
 
+// The package alertpath tests the content of this section.
+func TestTheStoredFaultOfTheMonitoringReachesItsWatch(t *testing.T) {
+	s, _ := continued(t, storedState(t, stateWithGuests))
+	if got := s.AlertPath().Load(); !bytes.Equal(got, stored.Section(t, stateWithGuests, "alertPath")) {
+		t.Errorf("the watch gets %s", got)
+	}
+}
+
 // Open keeps a kind that it does not know, so a renamed kind would still be written back whole.
 func TestEachStoredKindOfOpenFaultsCountsAgain(t *testing.T) {
 	kinds := []faults.Kind{
 		faults.PausedInQEMU, faults.PausedInAPI, faults.LostHAGuest, faults.SilentQEMU,
-		faults.OverdueBackup, faults.FailedReplication, faults.FailedService, faults.NoBackupJob,
+		faults.OverdueBackup, faults.FailedReplication, faults.FailedService, faults.NoBackupJob, faults.MissingBackup, faults.CorruptBackup,
 	}
 	lasts := func(*faults.Fault) pve.Bool { return pve.Bool{V: true, Known: true} }
 

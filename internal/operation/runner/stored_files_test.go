@@ -23,6 +23,7 @@ func wantWholeFile[T any](t *testing.T, file, name, key string) {
 
 func TestTheStoredFilesOfAnOperationOpenWhole(t *testing.T) {
 	wantWholeFile[Request](t, "8a97bdc/request.json", requestFile, "id")
+	wantWholeFile[Request](t, "1355c151/request.json", requestFile, "id")
 	wantWholeFile[starts](t, "8a97bdc/starts.json", startsFile, "count")
 	wantWholeFile[Result](t, "8a97bdc/result.json", resultFile, "exit")
 

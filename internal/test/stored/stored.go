@@ -4,12 +4,15 @@
 // files, so those are examples of that commit, as is e515c1a/cluster.yaml. A file state-*.json is the faults.0 of a node without its first
 // line. by-hand.tar.gz and connect.tar.gz have the files of one machine, before and after `quorate connect`.
 // That of 8f85599b is from a new Debian 12, on which the command has installed Prometheus and Alertmanager.
+// In 1355c151, that code got a value for each field, so a file can have a mix that no cluster has. People write the file notify too.
+// compose.tar.gz has the files that Compose keeps in its volumes, and silences.json is the answer of a real Alertmanager.
 // Never write a file again with newer code. The keys protect nothing.
 //
 // Saved plans of the formats 1 and 2, the first format of a shutdown, and a merged alertmanager.yml are beside their tests.
 package stored
 
 import (
+	"bytes"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -43,6 +46,20 @@ func Copy(t testing.TB, name string) string {
 		t.Fatal(err)
 	}
 	return file
+}
+
+// Section returns one section of a stored state of the exporter.
+func Section(t testing.TB, file, name string) []byte {
+	t.Helper()
+	text := Read(t, file)
+	var state struct{ Sections map[string]json.RawMessage }
+	if err := json.Unmarshal(text[bytes.IndexByte(text, '{'):], &state); err != nil { // a line with the checksum can come first
+		t.Fatal(err)
+	}
+	if state.Sections[name] == nil {
+		t.Fatalf("%s lacks the section %s", file, name)
+	}
+	return state.Sections[name]
 }
 
 // WantWhole fails the test unless read, as JSON, has each value of the stored JSON text. It may have further keys.

@@ -1,6 +1,7 @@
 package stack_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/stored"
 	"github.com/quorate/quorate/provision/connect/machine"
+	"github.com/quorate/quorate/provision/connect/stack"
 )
 
 // storedDebian returns a machine with the files of Prometheus and Alertmanager from an archive, and with those that the runs have stored.
@@ -92,4 +94,13 @@ func TestAnUpgradeOfAStoredInstallationKeepsTheWayOfEachAlert(t *testing.T) {
 	d.wantReceivers("quorate-critical", nodeDown...)
 	d.wantReceivers("quorate-warning", quorumRisk...)
 	d.wantReceivers("quorate-heartbeat", "alertname=Heartbeat", "sender=quorate")
+}
+
+func TestAStoredSetupWithTeamsAndAlertsFilesOpensWhole(t *testing.T) {
+	d := newDebian(t)
+	text := stored.Read(t, "1355c151/setup.json")
+	if err := d.Write(machine.File{Path: stack.SetupFile, Data: text, Mode: 0o600}); err != nil {
+		t.Fatal(err)
+	}
+	stored.WantWhole(t, text, json.RawMessage(must(stack.SetupStoredAgain(d.Machine))))
 }
