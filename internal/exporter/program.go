@@ -195,6 +195,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		}
 	})
 
+	hasOwnPage := pageSecretsOf(*p.Web.WebConfigFile) != "" // openWeb replaces that path
 	if err := p.openWeb(ctx, src, root, log); err != nil {
 		return nil, nil, err
 	}
@@ -223,6 +224,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		pagerPrometheus = p.Prometheus
 	}
 
+	needs, _ := readAccess(*p.Web.WebConfigFile) // Serve reports the error
 	others, sharedLogin := p.openSites(log)
 	id := rand.Uint32N(math.MaxUint32) + 1
 	srv, err := server.New(server.Config{
@@ -247,6 +249,8 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 				log.Warn("cannot report the start to systemd", "err", err)
 			}
 		},
+		RedirectsToHTTPS: hasOwnPage && needs.tls && !*p.Web.WebSystemdSocket,
+
 		Started: time.Now(),
 		Version: version.Version,
 		Log:     log,

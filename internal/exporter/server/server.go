@@ -54,6 +54,8 @@ type Config struct {
 	Offset         time.Duration // subtracted from the timeout, because sending the response takes time too
 	MaxRequests    int           // limit of responses that are written at the same time; others wait
 
+	RedirectsToHTTPS bool // answers the http:// link of a browser; it needs TLS, and addresses of TCP
+
 	Listening func() // called for each address when the server accepts connections; may be nil
 
 	Started time.Time // start time of the exporter
@@ -253,7 +255,7 @@ func (s *Server) Serve(ctx context.Context, flags *web.FlagConfig) error {
 	}
 
 	failed := make(chan error, 1)
-	go func() { failed <- web.ListenAndServe(&s.http, flags, s.cfg.Log) }()
+	go func() { failed <- s.listenAndServe(flags) }()
 	select {
 	case err := <-failed:
 		return fmt.Errorf("serve on %s: %w", strings.Join(*flags.WebListenAddresses, ", "), err)

@@ -78,6 +78,7 @@ func (m monitoring) open(t *testing.T, link string, form url.Values) (string, er
 		t.Fatal(err)
 	}
 	request.SetBasicAuth(secure.User, m.password)
+	request.Header.Set("Accept", "text/html")
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Sec-Fetch-Site", "same-origin")
 	return bodyOf(m.phone().Do(request))

@@ -3,6 +3,7 @@ package acceptance
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -44,7 +45,30 @@ func TestServeMakesALoginThatOutlastsARestart(t *testing.T) {
 			if _, err := get(""); err == nil || !strings.Contains(err.Error(), "401") {
 				t.Errorf("without a login, the page answers: %v", err)
 			}
+			wantRedirectOfBrowsers(t, address)
 		})
+	}
+}
+
+// wantRedirectOfBrowsers opens the link of a message from the time before the login.
+func wantRedirectOfBrowsers(t *testing.T, address string) {
+	t.Helper()
+	link := "://" + address + "/?node=pve3"
+	for accept, want := range map[string]string{"text/html,*/*;q=0.8": "307 https" + link, "*/*": "400 "} {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http"+link, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("Accept", accept)
+		request.Header.Set("Cookie", strings.Repeat("a", 4000)) // more than the first read of TLS
+		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = response.Body.Close()
+		if got := fmt.Sprint(response.StatusCode, " ", response.Header.Get("Location")); got != want {
+			t.Errorf("HTTP for %s gets %q, want %q", accept, got, want)
+		}
 	}
 }
 
