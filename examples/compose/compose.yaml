@@ -4,7 +4,8 @@
 #   install -m 600 --backup=numbered -v env.example .env
 #   editor .env
 #   docker compose up -d
-# After a change of .env or of the clone: docker compose up -d --build --force-recreate
+# After a change of .env or of the clone:
+#   docker compose run --rm --build prepare && docker compose up -d --force-recreate
 #
 # Other machines reach only the status page, with HTTPS and a login.
 name: quorate-stack
@@ -21,7 +22,7 @@ x-prepared: &prepared
   prepare: {condition: service_completed_successfully}
 
 services:
-  # Writes the logins and the configurations of the others into their volumes, and ends. `docker compose logs prepare` names a mistake.
+  # Writes the logins and the configurations of the others into their volumes, and ends. It refuses a mistake, so run it before they stop.
   prepare:
     <<: *quorate
     build: ../..
@@ -32,7 +33,7 @@ services:
       QUORATE_LISTEN_ADDRESS: ${QUORATE_LISTEN_ADDRESS:-:9921}
       QUORATE_PAGE_ADDRESS: ${QUORATE_PAGE_ADDRESS:-}
       QUORATE_HEARTBEAT: ${QUORATE_HEARTBEAT:-off}
-    secrets: [flags]
+    secrets: [flags, token, ca.pem] # so that it fails if .env lacks one
     configs:
       - {source: notify, target: /run/secrets/notify}
       - {source: alertmanager, target: /run/secrets/alertmanager.yml}
@@ -70,6 +71,7 @@ services:
 
   prometheus:
     image: prom/prometheus:v3.5.0
+    user: &nobody '65534:65532' # with the usual group, the user nobody of this machine could read the passwords in /proc
     network_mode: host
     depends_on: *prepared
     restart: unless-stopped
@@ -85,6 +87,7 @@ services:
 
   alertmanager:
     image: prom/alertmanager:v0.28.1
+    user: *nobody
     network_mode: host
     depends_on: *prepared
     restart: unless-stopped

@@ -186,7 +186,7 @@ func TestEachProgramGetsTheLoginOfAlertmanager(t *testing.T) {
 func TestOwnReceiversNeedNoAddressAndGetTheInhibitions(t *testing.T) {
 	c := newContainer(t)
 	c.put(t, notifyInput, "\n")
-	c.put(t, alertmanagerInput, "\n"+example(t, "alertmanager.yml"))
+	c.put(t, alertmanagerInput, strings.ReplaceAll("\n"+example(t, "alertmanager.yml"), "\n", "\r\n")+"\n") // from a .env with CRLF
 	c.run(t)
 
 	config := c.get(t, alertmanagerConfig)

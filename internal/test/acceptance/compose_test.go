@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	upgradeCompose = "docker compose up -d --build --force-recreate"
+	upgradeCompose = "docker compose run --rm --build prepare && docker compose up -d --force-recreate"
 	pbsToken       = "monitor@pbs!quorate=5d1f7c0e-92ab-4e63-8f10-7be4a9c3d251"
 )
 
@@ -58,10 +58,26 @@ func (s *composeSite) correctTheMistakes(t *testing.T) {
 	}
 
 	s.editEnv(t, map[string]string{`monitor@pve!quorate=[^']*`: s.token})
+	s.run(t, `sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' .env`) // as an editor of Windows saves it
 	s.run(t, upgradeCompose)
 }
 
-// wantSecretsOnlyInContainers searches the logs, the argument lists, the settings of the containers, and the files that all users can read.
+// wantNoOutageFromAMistake tries the upgrade with a flag that it refuses, and then takes that flag out again.
+func (s *composeSite) wantNoOutageFromAMistake(t *testing.T) {
+	t.Helper()
+	const running = "docker ps --quiet | sort"
+	before := s.run(t, running)
+	s.editEnv(t, map[string]string{`(?m)^--pve.ca-file`: "--web.config.file=own.yml\n--pve.ca-file"})
+	if output, hasPassed := s.tryRun(t, upgradeCompose); hasPassed || !strings.Contains(output, "remove --web.config.file") {
+		t.Error("the upgrade does not name the mistake")
+	}
+	if after := s.run(t, running); after != before {
+		t.Errorf("the mistake has stopped containers: before it ran %q, and now %q", before, after)
+	}
+	s.editEnv(t, map[string]string{`--web.config.file=own.yml\n`: ""})
+}
+
+// wantSecretsOnlyInContainers searches the logs, the argument lists, the settings of the containers, and the files that other users can read.
 func (s *composeSite) wantSecretsOnlyInContainers(t *testing.T) {
 	t.Helper()
 	if tokens := s.run(t, "docker compose exec exporter cat /etc/quorate/pbs-tokens"); !strings.Contains(tokens, pbsToken) {
@@ -69,7 +85,8 @@ func (s *composeSite) wantSecretsOnlyInContainers(t *testing.T) {
 	}
 
 	open := s.run(t, `docker compose logs; docker inspect $(docker ps --all --quiet); cat /proc/[0-9]*/cmdline || true
-setpriv --reuid=1000 --regid=1000 --clear-groups grep -rIhs '' . /var/lib/docker/volumes || true`)
+setpriv --reuid=1000 --regid=1000 --clear-groups grep -rIhs '' . /var/lib/docker/volumes || true
+setpriv --reuid=65534 --regid=65534 --clear-groups sh -c 'cat /proc/[0-9]*/root/etc/prometheus/*.password /proc/[0-9]*/root/etc/alertmanager/*.yml' || true`)
 	for name, secret := range map[string]string{
 		"the token":                      firstGroup(t, s.token, `=(\S+)`),
 		"the token of the backup server": pbsToken,
@@ -78,7 +95,7 @@ setpriv --reuid=1000 --regid=1000 --clear-groups grep -rIhs '' . /var/lib/docker
 		"the topic":                      ntfyTopic,
 	} {
 		if strings.Contains(open, secret) {
-			t.Errorf("%s is in a log, an argument list, the settings of a container, or a file that all can read", name)
+			t.Errorf("%s is in a log, an argument list, the settings of a container, or a file that other users can read", name)
 		}
 	}
 }
@@ -151,7 +168,7 @@ func TestLabUpgradeOfComposeLosesNothing(t *testing.T) {
 	if err := s.cluster.SetNodeDown(3, true); err != nil {
 		t.Fatal(err)
 	}
-	s.ntfy.await(t, nodeDownTitle)
+	oldLink := firstGroup(t, s.ntfy.await(t, nodeDownTitle), linkPattern)
 	const began = `ALERTS_FOR_STATE{alertname="NodeDown"}`
 	const value = `"value":\[[\d.]+,"(\d+)"`
 	before := time.Now().Unix()
@@ -162,6 +179,7 @@ func TestLabUpgradeOfComposeLosesNothing(t *testing.T) {
 	settings := s.run(t, grafana)
 
 	s.pull(t, "../../..")
+	s.wantNoOutageFromAMistake(t)
 	old := len(s.ntfy.messages())
 	s.run(t, upgradeCompose)
 	s.readLogins(t)
@@ -170,6 +188,7 @@ func TestLabUpgradeOfComposeLosesNothing(t *testing.T) {
 	// The alert has a further label, with the link. So its message comes once more.
 	link := firstGroup(t, s.awaitNew(t, old, nodeDownTitle), linkPattern)
 	s.awaitPage(t, link, "pve3 is offline")
+	s.awaitPage(t, "http://"+monitorAddress+firstGroup(t, oldLink, `^http://[^:]+(.*)`), "pve3 is offline") // the phone has no DNS
 	s.awaitLostNodeInHistory(t)
 	s.awaitResult(t, fmt.Sprintf("%s == %s and timestamp(%[1]s) > %[3]d", began, start, time.Now().Unix()))
 	s.awaitResult(t, samples+" == "+history)
@@ -191,5 +210,12 @@ func TestLabUpgradeOfComposeLosesNothing(t *testing.T) {
 	// A further start keeps the passwords, the CA and the acknowledgement.
 	s.run(t, upgradeCompose)
 	s.awaitPage(t, link, "pve3 is offline")
-	s.awaitLocally(t, s.alertmanagerURL("alerts?filter=alertname%3DNodeDown"), `"silencedBy":\["`)
+	acknowledged := s.alertmanagerURL("alerts?filter=alertname%3DNodeDown")
+	s.awaitLocally(t, acknowledged, `"silencedBy":\["`)
+
+	// So does a boot, at which Docker starts the containers in any order, and without prepare.
+	s.run(t, `pid=$(cat /run/docker.pid); kill "$pid"; while [ -e /run/docker.pid ]; do sleep 1; done
+setsid --fork dockerd </dev/null >>/var/log/dockerd.log 2>&1`)
+	s.awaitPage(t, link, "pve3 is offline")
+	s.awaitLocally(t, acknowledged, `"silencedBy":\["`)
 }
