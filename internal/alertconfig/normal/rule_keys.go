@@ -76,6 +76,6 @@ func (s Settings) RuleCommand() string {
 const (
 	// ComposeDir is where the containers of examples/compose have that folder, with its alerts file.
 	ComposeDir = "/examples/compose"
-	// ComposeCommand writes the files of those containers again.
-	ComposeCommand = "docker compose up -d --force-recreate"
+	// ComposeCommand writes the files of those containers again. Its first half finds a mistake while they still run.
+	ComposeCommand = "docker compose run --rm --build prepare && docker compose up -d --force-recreate"
 )

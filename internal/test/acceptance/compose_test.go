@@ -7,12 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/alertconfig/normal"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const (
-	upgradeCompose = "docker compose run --rm --build prepare && docker compose up -d --force-recreate"
+	upgradeCompose = normal.ComposeCommand
 	pbsToken       = "monitor@pbs!quorate=5d1f7c0e-92ab-4e63-8f10-7be4a9c3d251"
 )
 
