@@ -13,7 +13,7 @@ import (
 
 // releaseVersion is the version of Quorate. The Makefile, the Debian package and the files of a release get it through .ci/version, which
 // reads this line.
-const releaseVersion = "0.15.0"
+const releaseVersion = "0.16.0"
 
 func newVersionCommand(app *kingpin.Application) subcommand {
 	return subcommand{app.Command("version", "Show the version."), func(stdout, _ io.Writer) (int, error) {
