@@ -95,12 +95,16 @@ func (s *Stack) openAlertmanagerAdvice() []engine.Change {
 		return nil
 	}
 
+	flags := "--web.listen-address=127.0.0.1:" + port
+	if !slices.ContainsFunc(svc.args, func(arg string) bool { return strings.HasPrefix(arg, "--cluster.") }) {
+		flags += " --cluster.listen-address=" // by default, port 9094 takes silences from each other Alertmanager
+	}
 	where := "the arguments of " + svc.unit
 	if svc.binary == svc.debianBinary() {
 		where = "ARGS in " + svc.argsFile()
 	}
 	return []engine.Change{machine.Note(svc.unit, "each machine that reaches port "+port+" can read and silence the alerts, because your Alertmanager "+
-		"has no login. Unless another machine needs it, set --web.listen-address=127.0.0.1:"+port+" in "+where+", and restart it")}
+		"has no login. Unless another machine needs it, set "+flags+" in "+where+", and restart it")}
 }
 
 // planLogin returns the changes that write the two files. Alertmanager needs the hash at its first start. The password needs the group of
