@@ -59,7 +59,11 @@ func (p Page) Completed(cluster string, n Node, now time.Time) (Page, error) {
 			return Page{}, err
 		}
 	}
+	return p.WithLogin()
+}
 
+// WithLogin returns the page with a password, and with the web configuration that takes only that one.
+func (p Page) WithLogin() (_ Page, err error) {
 	if p.Password == "" {
 		p.Password = NewPassword()
 	}

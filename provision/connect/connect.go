@@ -36,7 +36,6 @@ type target struct {
 	program    []byte
 	programSum [sha256.Size]byte
 
-	hasPassword   bool // its file exists, and stays as the user has saved it
 	backupServers backupServers
 }
 
@@ -121,6 +120,7 @@ func (r *Run) prepare(ctx context.Context) (*target, *stack.Stack, error) {
 		CA:               []byte(t.site().CA),
 		Password:         t.site().page.Password,
 		UpgradedPorts:    t.upgradedPorts(),
+		OtherPasswords:   t.otherPasswords(),
 		AlertsFiles:      t.alertsFiles(),
 		Notify:           r.Notify,
 		Heartbeat:        r.Heartbeat,
@@ -250,12 +250,26 @@ func (r *Run) newName(all []instance, c clusterInfo) (string, error) {
 	return name, nil
 }
 
+// checkLabel refuses to take over an instance with the label of another cluster, whose job it would replace.
+func (t *target) checkLabel(label string) error {
+	switch {
+	case !slices.ContainsFunc(withRecord(t.others), func(i instance) bool { return i.record.Cluster == label }):
+		return nil
+	case label == t.name:
+		return usage("another cluster of this machine has the name " + label + ": rename " + t.dir() + " and its unit")
+	}
+	return usage("another cluster of this machine has the name " + label + ": to name this one after its instance, add --name " + t.name)
+}
+
 // newRecord returns the record of the instance after this run.
 func (r *Run) newRecord(ctx context.Context, t *target) (record, error) {
 	rec := record{Version: recordVersion, Cluster: cmp.Or(r.Name, t.cluster.name()), Node: cmp.Or(r.Node, t.node())}
 	if t.record != nil {
 		rec = *t.record
 	} else {
+		if err := t.checkLabel(rec.Cluster); err != nil {
+			return rec, err
+		}
 		unit, err := r.Machine.Unit(ctx, t.unit())
 		if err != nil {
 			return rec, err

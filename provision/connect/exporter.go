@@ -182,8 +182,8 @@ func (r *Run) exporterStep(t *target) engine.Step {
 			alerts.Text = "write examples of own limits and exceptions to " + alerts.Path
 			files = append(files, alerts)
 		}
-		files = append(files, t.filesOfPage()...)
-		files = append(files, t.shared.sitesFile(t.site()), t.site().watchFile(t.watched))
+		files = slices.Concat(files, t.shared.rootFiles(), t.shared.filesOfPage(t.site()))
+		files = append(files, t.site().watchFile(t.watched))
 		files = append(files, t.credentialsFile(t.wantFlags), t.dropInFile(t.programSum), t.privateFile(flagsName, t.wantFlags.text()))
 		writes, err := r.Machine.PlanFiles(files...)
 		if err != nil {

@@ -206,17 +206,33 @@ func (r *Run) readBefore(i instance, unit machine.UnitState, others []instance) 
 
 // named returns the instance that a command without a node means.
 func (r *Run) named(all []instance) (*instance, error) {
-	var names []string
-	for i := range all {
-		if all[i].isCalled(r.Name) || r.Name == "" && len(all) == 1 {
-			return &all[i], nil
-		}
-		names = append(names, all[i].title())
-	}
-	if len(all) == 0 {
+	switch k := indexOfName(all, r.Name); {
+	case k >= 0:
+		return &all[k], nil
+	case len(all) == 0:
 		return nil, usage("no cluster is connected yet: name one of its nodes, as in `quorate connect pve1`")
+	case len(all) == 1 && r.Name == "":
+		return &all[0], nil
+	}
+
+	var names []string
+	for k, i := range all {
+		if indexOfName(all, i.title()) == k {
+			names = append(names, i.title())
+		} else {
+			names = append(names, i.name)
+		}
 	}
 	return nil, usage("name a node, or a cluster of this machine with --name: " + human.Either(names))
+}
+
+// indexOfName returns the position of the instance that --name means, or -1. A cluster that was taken over can have the name of another
+// instance. That instance then counts, because it has no other name that is certain to be its own.
+func indexOfName(all []instance, name string) int {
+	if k := slices.IndexFunc(all, func(i instance) bool { return i.name == name }); k >= 0 {
+		return k
+	}
+	return slices.IndexFunc(all, func(i instance) bool { return i.title() == name })
 }
 
 // title returns the name by which people know an instance: that of its cluster in the messages.

@@ -33,7 +33,7 @@ func (r *Run) choosePage(ctx context.Context, t *target, all []instance) (err er
 	if err != nil {
 		return err
 	}
-	t.hasPassword = page.Password != ""
+	hasPassword := page.Password != ""
 	others := t.shared.besides(t.instance)
 	if k := slices.IndexFunc(others, func(s site) bool { return s.page.Covers(this) }); k >= 0 && !page.Covers(this) {
 		if page, err = page.WithCAOf(others[k].page); err != nil {
@@ -51,6 +51,7 @@ func (r *Run) choosePage(ctx context.Context, t *target, all []instance) (err er
 	if err != nil {
 		return err
 	}
+	own.hasPassword = hasPassword
 	return r.join(&t.shared, own)
 }
 
@@ -84,25 +85,20 @@ func pageFiles() []string {
 	return []string{secure.PagePassword, secure.PageSecrets, secure.PageCA, secure.PageKeyPair, secure.PageWebConfig}
 }
 
-// filesOfPage returns the files of the page of the run.
-func (t *target) filesOfPage() []machine.File {
-	s := t.site()
-	files := t.shared.rootFiles()
-	if !t.hasPassword {
+// filesOfPage returns the files of the page of a site.
+func (in installation) filesOfPage(s site) (files []machine.File) {
+	if !s.hasPassword {
 		password := s.privateFile(secure.PagePassword, []byte(s.page.Password+"\n"))
 		password.Text = "write a new password for the status page to " + password.Path
-		if password.Path != t.shared.passwordFile {
+		if password.Path != in.passwordFile {
 			password.Text = "write a new password for Prometheus to " + password.Path
 		}
 		files = append(files, password)
 	}
 
-	files = append(files, s.privateFile(secure.PageSecrets, s.page.Secrets))
-	return append(append(files, s.certificateFiles()...), s.privateFile(secure.PageWebConfig, s.page.WebConfig))
-}
-
-func (s site) certificateFiles() []machine.File {
+	ca := machine.File{Path: s.file(secure.PageCA), Data: s.page.CA, Mode: 0o644}
 	pair := s.privateFile(secure.PageKeyPair, s.page.KeyPair)
 	pair.Text = "write a certificate for " + s.PageURL + " to " + pair.Path
-	return []machine.File{{Path: s.file(secure.PageCA), Data: s.page.CA, Mode: 0o644}, pair}
+	secrets, web := s.privateFile(secure.PageSecrets, s.page.Secrets), s.privateFile(secure.PageWebConfig, s.page.WebConfig)
+	return append(files, secrets, ca, pair, web, in.sitesFile(s))
 }

@@ -27,13 +27,15 @@ type site struct {
 	instance
 	sites.Site
 	page secure.Page
-	isOn bool // the run keeps it running
+
+	hasPassword bool // its file exists, and stays as the user has saved it
+	isOn        bool // the run keeps it running
 }
 
 // An installation has what the instances of a machine share.
 type installation struct {
 	sites        []site // in the order in which they were connected
-	password     string // opens each page
+	password     string // opens each page; that of a further cluster opens only its own
 	passwordFile string
 	root         secure.Root
 }
@@ -44,6 +46,10 @@ func (r *Run) readInstallation(ctx context.Context, all []instance) (in installa
 	if err != nil {
 		return in, err
 	}
+	if err := r.readSharedPassword(&in); err != nil {
+		return in, err
+	}
+
 	for _, c := range connected {
 		k := slices.IndexFunc(all, func(i instance) bool { return i.record != nil && i.record.Cluster == c.Cluster })
 		if k < 0 {
@@ -53,7 +59,12 @@ func (r *Run) readInstallation(ctx context.Context, all []instance) (in installa
 		if err != nil {
 			return in, err
 		}
+		hasPassword := page.Password != ""
+		if page, err = page.WithLogin(); err != nil {
+			return in, err
+		}
 		r.Redact.Add(page.Password)
+		in.offerPassword(all[k], page)
 
 		s, err := newSite(all[k], c, page)
 		if err != nil {
@@ -66,15 +77,32 @@ func (r *Run) readInstallation(ctx context.Context, all []instance) (in installa
 		}
 
 		// A run for all clusters enables each unit. On a restored machine, the checks of Prometheus need that before its turn.
-		s.isOn = r.isForAll
-		if unit.Enabled {
-			s.isOn = unit.Active
-		}
+		s.isOn = unit.Active || r.isForAll && !unit.Enabled
+		s.hasPassword = hasPassword
 		in.sites = append(in.sites, s)
 	}
 
 	in.root, err = r.Machine.Read(sharedCAFile)
 	return in, err
+}
+
+func (r *Run) readSharedPassword(in *installation) error {
+	text, err := r.Machine.Read(sharedPasswordFile)
+	if text == nil || err != nil {
+		return err
+	}
+	in.passwordFile = sharedPasswordFile
+	in.password, err = secure.ParsePagePassword(sharedPasswordFile, text)
+	r.Redact.Add(in.password)
+	return err
+}
+
+// offerPassword makes the password of a page that of all pages, unless an earlier cluster has given one.
+func (in *installation) offerPassword(i instance, page secure.Page) {
+	if file := i.file(secure.PagePassword); in.passwordFile == "" || in.passwordFile == file {
+		in.passwordFile = file
+		in.password = page.Password
+	}
 }
 
 // newSite fails for a page without a valid CA or certificate.
@@ -118,26 +146,7 @@ func (r *Run) join(in *installation, own site) (err error) {
 			return err
 		}
 	}
-	return r.choosePassword(in)
-}
-
-// choosePassword takes the password of the first cluster. That of each other one opens only its own page, and is used by Prometheus.
-func (r *Run) choosePassword(in *installation) error {
-	text, err := r.Machine.Read(sharedPasswordFile)
-	if err != nil {
-		return err
-	}
-	if text != nil {
-		in.passwordFile = sharedPasswordFile
-		in.password, err = secure.ParsePagePassword(sharedPasswordFile, text)
-		r.Redact.Add(in.password)
-		return err
-	}
-
-	if k := slices.IndexFunc(in.sites, func(s site) bool { return s.page.Password != "" }); k >= 0 {
-		in.passwordFile = in.sites[k].file(secure.PagePassword)
-		in.password = in.sites[k].page.Password
-	}
+	in.offerPassword(own.instance, own.page)
 	return nil
 }
 
@@ -184,11 +193,20 @@ func (t *target) upgradedPorts() (ports []int) {
 	return ports
 }
 
+// otherPasswords returns the passwords that the other exporters take after othersStep, by cluster.
+func (t *target) otherPasswords() map[string]string {
+	passwords := map[string]string{}
+	for _, s := range t.shared.besides(t.instance) {
+		passwords[s.Cluster] = s.page.Password
+	}
+	return passwords
+}
+
 // othersStep returns the step that gives the other exporters what all share: the program, the addresses, the password and the CA. That
 // needs no answer of their clusters, so one that is off does not keep the others from getting new rules.
 func (r *Run) othersStep(t *target) engine.Step {
 	return r.stepForOthers(t.shared.besides(t.instance), func(s site) []machine.File {
-		return append(s.certificateFiles(), t.shared.sitesFile(s), s.watchFile(t.watched), s.credentialsFile(s.flags), s.dropInFile(t.programSum))
+		return append(t.shared.filesOfPage(s), s.watchFile(t.watched), s.credentialsFile(s.flags), s.dropInFile(t.programSum))
 	})
 }
 
@@ -229,9 +247,6 @@ func (r *Run) sharedRemoval(ctx context.Context, i instance, ours []instance) ([
 
 	in, err := r.readInstallation(ctx, ours)
 	if err != nil {
-		return nil, err
-	}
-	if err := r.choosePassword(&in); err != nil {
 		return nil, err
 	}
 	in.sites = in.besides(i)

@@ -12,11 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/bcrypt"
+
 	"github.com/quorate/quorate/internal/exporter/sites"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/advice"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/connect/machine"
 )
 
@@ -207,4 +210,92 @@ func TestTheNameOfAClusterNeedNotBeThatOfAUnit(t *testing.T) {
 	r := w.newRun("")
 	r.Name = "site.c"
 	advice.Follow(t, "--name: use at most 23 letters", w.attempt(r, (*Run).Connect), func(advice.Reason) { r.Name = "site.b" })
+}
+
+// wantOnlyPassword checks that the password in the file of the first cluster opens both pages, and that an old one opens none.
+func (w *world) wantOnlyPassword(old string) {
+	w.t.Helper()
+	password := strings.TrimSpace(w.read("/etc/quorate/pve/password"))
+	w.wantLinks("pve", "", "north")
+	w.wantLinks("north", password, "lab1")
+
+	_, hash, _ := strings.Cut(w.read("/etc/quorate/pve/web.yml"), "admin: ")
+	if password == strings.TrimSpace(old) || bcrypt.CompareHashAndPassword([]byte(strings.Trim(hash, "\"'\n")), []byte(password)) != nil {
+		w.t.Errorf("the first page still takes its old password, and not %q", password)
+	}
+	wantText(w.t, w.read(machine.StateDir+"/stack/setup.json"), `"password": "`+password+`"`) // for Prometheus
+}
+
+func TestAChangedOrDeletedPasswordEndsOnAllPagesAlsoIfItsClusterIsOff(t *testing.T) {
+	w := newWorld(t)
+	w.connect(w.host(1))
+	w.connectAnother("north")
+	const file = "/etc/quorate/pve/password"
+	second := w.newRun("")
+	second.Name = "north"
+
+	old := w.read(file)
+	must(t, w.Remove(file))
+	w.SetUnit("quorate@pve", machine.UnitState{Exists: true, Active: true})
+	must(t, w.attempt(second, (*Run).Connect)())
+	w.wantOnlyPassword(old)
+
+	old = w.read(file)
+	w.write(file, "a password of my own\n", 0o600)
+	for node := 1; node <= 3; node++ {
+		must(t, w.clusters[0].SetNodeDown(node, true))
+	}
+	out, _ := w.try(w.newRun(""), (*Run).Connect)
+	wantText(t, out, "Up to date: north.")
+	w.wantOnlyPassword(old)
+}
+
+func TestThePasswordOfAFurtherClusterDoesNotOpenAFirstPageThatIsRepaired(t *testing.T) {
+	w := newWorld(t)
+	w.connect(w.host(1))
+	w.connectAnother("north")
+
+	must(t, w.Remove("/etc/quorate/pve/page.pem"))
+	wantText(t, w.connect(w.host(1)), "The password is in /etc/quorate/pve/password.")
+	w.wantOnlyPassword(w.read("/etc/quorate/north/password"))
+}
+
+// addByHand adds a cluster, and an instance for it that has no record. It returns the address of a node.
+func (w *world) addByHand(name, clusterName string) string {
+	c := w.addCluster(pvesim.Options{Nodes: 2, ClusterName: clusterName})
+	c.AddUser("monitor@pve", "")
+	must(w.t, c.Grant("/", "monitor@pve", "PVEAuditor"))
+	token, err := c.AddToken("monitor@pve", "quorate", false)
+	must(w.t, err)
+
+	i, node := instance{name: name}, hostOf(c.Node(1).Addr())
+	w.write(i.file(tokenName), token+"\n", 0o600)
+	w.write(i.file(caName), string(c.CAPEM()), 0o600)
+	flags := "--pve.url=%s\n--pve.ca-file=ca.pem\n--pve.token-file=token\n--web.listen-address=:%d\n"
+	w.write(i.file(flagsName), fmt.Sprintf(flags, node, testkit.Port(w.t)), 0o600)
+	return node
+}
+
+func TestTheNameOfAnInstanceCountsBeforeThatOfAnotherCluster(t *testing.T) {
+	w := newWorld(t)
+	w.connect(w.host(1))
+	w.connect(w.addByHand("office", "pve"))
+
+	must(t, os.Remove(w.Path("/etc/quorate/pve/alerts.yaml")))
+	wantText(t, w.connect(""), "write examples of own limits and exceptions to /etc/quorate/pve/alerts.yaml")
+
+	r := w.newRun("")
+	advice.Follow(t, "with --name: office or lab1", w.attempt(r, (*Run).Remove), func(advice.Reason) { r.Name = "pve" })
+	if w.Exists(instance{name: "pve"}.recordFile()) || !w.Exists(instance{name: "office"}.recordFile()) {
+		t.Error("the wrong instance is removed")
+	}
+}
+
+func TestATakeoverDoesNotReplaceAClusterOfTheSameName(t *testing.T) {
+	w := newWorld(t)
+	w.connect(w.host(1))
+
+	r := w.newRun(w.addByHand("office", "lab1"))
+	advice.Follow(t, "to name this one after its instance", w.attempt(r, (*Run).Connect), func(reason advice.Reason) { r.Name = reason.Value("--name") })
+	w.wantLinks("pve", "", "office")
 }

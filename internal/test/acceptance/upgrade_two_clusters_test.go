@@ -123,6 +123,7 @@ func (m *usedMachine) beforeUpgrade(t *testing.T, box *mailbox) (check func()) {
 			t.Error("a further run has changed something")
 		}
 
+		shared = m.changePassword(t, shared)
 		m.loseTheFirstCluster(t, shared)
 		for _, login := range []browserLogin{shared, north} {
 			if page, err := m.openPageWith(t, login, northPage); err != nil || strings.Contains(page, homePage) {
@@ -130,6 +131,22 @@ func (m *usedMachine) beforeUpgrade(t *testing.T, box *mailbox) (check func()) {
 			}
 		}
 	}
+}
+
+// changePassword changes the password of the first cluster, and applies it with a run for the second.
+func (m *usedMachine) changePassword(t *testing.T, old browserLogin) browserLogin {
+	t.Helper()
+	changed := browserLogin{"another password of my own", old.ca}
+	m.do(t, nodes.WriteFile("/etc/quorate/pve/password", "0600", []byte(changed.password+"\n")))
+	m.mustType(t, "quorate connect --name north") // fails unless Prometheus scrapes both exporters
+
+	for _, page := range []string{homePage, northPage} {
+		m.awaitOnPageWith(t, changed, page, "NOT HEALTHY")
+		if _, err := m.openPageWith(t, old, page); !strings.Contains(fmt.Sprint(err), "401") {
+			t.Errorf("the old password gets at %s: %v", page, err)
+		}
+	}
+	return changed
 }
 
 // samples returns the answer to a query for each cluster.

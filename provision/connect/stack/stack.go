@@ -40,7 +40,8 @@ type Settings struct {
 	CA       []byte // of the exporter's certificate, as PEM
 	Password string // of secure.User
 
-	UpgradedPorts []int // of the other exporters that the run restarts with its program
+	UpgradedPorts  []int             // of the other exporters that the run restarts with its program
+	OtherPasswords map[string]string // of the other exporters, by cluster; for any other, that of the last run stays
 
 	AlertsFiles map[string]string // the paths of the exporters' alerts files, by cluster; for any other, that of the last run stays
 
@@ -155,6 +156,7 @@ func (s *Stack) chooseSetup(ctx context.Context) error {
 	c.Password = s.settings.Password
 	for i, c := range s.want.Clusters {
 		s.want.Clusters[i].AlertsFile = cmp.Or(s.settings.AlertsFiles[c.Name], c.AlertsFile)
+		s.want.Clusters[i].Password = cmp.Or(s.settings.OtherPasswords[c.Name], c.Password)
 	}
 
 	s.want.PrometheusConfig = s.prometheus.editedConfig()
