@@ -316,7 +316,7 @@ func TestLabDashboards(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := startPagingOf(t, l, rulePace, rulesForGuestsWithoutBackup(t))
-	b := &boards{paging: p, queries: allShown(t), got: map[string][]int{}, broken: map[string]string{}}
+	b := &boards{paging: p, queries: slices.DeleteFunc(allShown(t), needsBackupServer), got: map[string][]int{}, broken: map[string]string{}}
 	defer func() { t.Log(b) }()
 	walk := time.Now()
 	for _, st := range boardStates {
@@ -331,6 +331,12 @@ func TestLabDashboards(t *testing.T) {
 		b.record(t, *recordWalk, walk)
 	}
 	t.Logf("%d queries in %d states, all in %s", len(b.queries), len(b.states), time.Since(begun).Round(time.Second))
+}
+
+// needsBackupServer reports whether a query is for a column that only Proxmox Backup Server fills, which the lab does not have.
+func needsBackupServer(s shown) bool {
+	fromServer := []string{"quorate_guest_backup_newest_timestamp_seconds", "quorate_guest_backup_oldest_timestamp_seconds", "quorate_guest_backups_stored"}
+	return s.panel == "Stored backups" && slices.ContainsFunc(s.reads, func(name string) bool { return slices.Contains(fromServer, name) })
 }
 
 // rulesForGuestsWithoutBackup returns the rules of a user who has switched GuestNotBackedUp off. Two guests of the lab are in no backup
