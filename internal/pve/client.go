@@ -108,7 +108,11 @@ const minTimeToAnswer = time.Second
 func (c *Client) sendAndCount(ctx context.Context, method, path string, send func(context.Context) error) error {
 	began := c.now()
 	err := requestError(method, path, send(ctx))
-	c.stats.Record(err)
+	if CephAbsent(err) || agentStateIn(err) != "" { // the API gives these answers as errors, also in a healthy cluster
+		c.stats.Record(nil)
+	} else {
+		c.stats.Record(err)
+	}
 	if ctx.Value(onceKey{}) != nil { // its failure is that of one node
 		return err
 	}

@@ -117,6 +117,27 @@ func TestFaultsAreToldApartWithinTheDeadline(t *testing.T) {
 	}
 }
 
+func TestAnAnswerWithTheStatusOfAnErrorIsNoFailedRequest(t *testing.T) {
+	for text, want := range map[string]uint64{
+		"No QEMU guest agent configured":                             0,
+		"QEMU guest agent is not running":                            0,
+		"VM 100 qga command 'guest-get-fsinfo' failed - got timeout": 0,
+		"binary not installed: /usr/bin/ceph-mon":                    0,
+		"unable to read the configuration":                           1,
+	} {
+		a := newAuthority(t)
+		cl := a.client(t, nil, a.serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusInternalServerError)
+			fmt.Fprintf(w, `{"data":null,"message":%q}`, text)
+		})))
+
+		err := cl.Get(patient(t), "/nodes/pve1/any", new(string))
+		if st := cl.Status(); !Says(err, text) || st.Requests != 1 || st.Errors[string(Server)] != want {
+			t.Errorf("%s: %v with the status %+v, want one request and %d errors", text, err, st, want)
+		}
+	}
+}
+
 func checkFault(t *testing.T, err error, kind Kind, status int, text string) {
 	t.Helper()
 	if kind == "" {

@@ -60,15 +60,10 @@ func askAgent(ctx context.Context, api API, g Guest, command string) (AgentState
 	var refusal struct{ Error *struct{ Desc string } }
 	_ = json.Unmarshal(answer.Result, &refusal) // a list is no refusal
 
-	const frozen = "frozen state"
-	switch {
-	case Says(err, "No QEMU guest agent configured"):
-		return AgentNone, nil, nil
-	case Says(err, "guest agent is not running"):
-		return AgentSilent, nil, nil
-	case Says(err, "'guest-"+command+"' failed"):
-		return AgentSlow, nil, nil
-	case Says(err, frozen), refusal.Error != nil && strings.Contains(refusal.Error.Desc, frozen):
+	switch state := agentStateIn(err); {
+	case state != "":
+		return state, nil, nil
+	case refusal.Error != nil && strings.Contains(refusal.Error.Desc, frozenText):
 		return AgentFrozen, nil, nil
 	case refusal.Error != nil, IsKind(err, TooLarge):
 		return AgentRefuses, nil, nil
@@ -76,6 +71,23 @@ func askAgent(ctx context.Context, api API, g Guest, command string) (AgentState
 		return "", nil, err
 	}
 	return AgentWorks, answer.Result, nil
+}
+
+const frozenText = "frozen state"
+
+// agentStateIn returns the state that an error reply of the API gives, or "" if it is not about an agent.
+func agentStateIn(err error) AgentState {
+	switch {
+	case Says(err, "No QEMU guest agent configured"):
+		return AgentNone
+	case Says(err, "guest agent is not running"):
+		return AgentSilent
+	case Says(err, "'guest-info' failed", "'guest-get-fsinfo' failed"):
+		return AgentSlow
+	case Says(err, frozenText):
+		return AgentFrozen
+	}
+	return ""
 }
 
 // ReadAgentState asks the agent of a VM for its commands, for which it does not touch a disk.
