@@ -30,5 +30,5 @@ func unseenVMTable() Panel {
 	return table("VMs that are not seen", "Running VMs whose file systems are unknown. The status page says what to do.",
 		guestKeys(Key{Label: "reason", Title: "Reason", example: "old_qemu_server"}),
 		Column{Expr: `group by (cluster, id, name, reason) (quorate_vm_not_seen_info{CLUSTER}` + ofChosenVMs + `)`},
-	).size(9, 10).none("No VM is listed").ascending("Guest").shows(WithHardware)
+	).size(9, 10).none("No VM is listed").ascending("Guest").shows(WithUnseenVM)
 }

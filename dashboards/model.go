@@ -156,7 +156,7 @@ const (
 	AfterMigration   When = "after a guest migrated live"
 	AfterStarvation  When = "after corosync did not get the CPU in time"
 	WithReplication  When = "with storage replication"
-	WithBackup       When = "once the configuration was backed up"
+	WithUnseenVM     When = "with a VM whose file systems are unknown"
 	WithQDevice      When = "with a quorum device"
 	AfterTaskFailure When = "after a task of Proxmox VE failed"
 	AfterErrors      When = "after a request of the exporter failed"

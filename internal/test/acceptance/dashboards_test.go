@@ -210,6 +210,15 @@ func migrate(t *testing.T, b *boards) {
 	})
 }
 
+// backUp runs a backup of the guests of one node to its end.
+func backUp(t *testing.T, b *boards) {
+	injectFault(t, b.l, "backup", "1")
+	settle(t, b.exporters, claims(t, []string{`pve1: sum pve_lock_state{state="backup"} > 0`}), nil)
+	if err := b.l.Heal(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // rebalance takes an OSD out, so that its data move, and slowly enough to see it.
 func rebalance(t *testing.T, b *boards) {
 	ceph := func(command string) {
@@ -234,7 +243,7 @@ func (b *boards) judge(t *testing.T) {
 		t.Errorf("%s: %s", state, what)
 	}
 	for _, s := range b.queries {
-		if slices.Contains([]dashboards.When{dashboards.WithQDevice, dashboards.WithReplication, dashboards.WithBackup, dashboards.WithHardware}, s.shows) {
+		if slices.Contains([]dashboards.When{dashboards.WithQDevice, dashboards.WithReplication, dashboards.WithHardware}, s.shows) {
 			continue // not in this lab
 		}
 		if len(b.got[s.key()]) > 0 && slices.Max(b.got[s.key()]) == 0 {
@@ -380,7 +389,7 @@ func withoutAnExporter(says map[string]string) map[string]string {
 
 // boardStates are walked in this order by one lab.
 var boardStates = []boardState{
-	{name: "healthy", sound: true, says: map[string]string{
+	{name: "healthy", sound: true, begin: []func(*testing.T, *boards){backUp}, shows: []dashboards.When{dashboards.WithUnseenVM}, says: map[string]string{
 		"Cluster / Quorum": "1", "Cluster / Can lose a node": "2", "Cluster / Nodes down": "0", "Cluster / HA guests": "0", "Cluster / Ceph": "0",
 		"Cluster / Guests down": "0", "Ceph / Monitors down": "0", "Exporters / Exporters down": "0",
 		"Quorum and links / Votes": "3", "Quorum and links / Split brain": "1", "Quorum and links / Links down": "0",

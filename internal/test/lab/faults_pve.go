@@ -141,10 +141,12 @@ func (s *pveServer) failStarts(sid string) (end func() error) {
 	}
 }
 
+// backupCommand is the first line in the log of a backup.
+const backupCommand = "INFO: starting new backup job: vzdump --storage backup"
+
 // failBackup adds a task that fails for the first VM of a node, and returns what adds a good one.
 func (s *pveServer) failBackup(node int) (end func() error, err error) {
-	const command = "INFO: starting new backup job: vzdump --storage backup"
-	bad, good := []string{command}, []string{command}
+	bad, good := []string{backupCommand}, []string{backupCommand}
 	for _, g := range demoGuests() {
 		if name, _ := s.c.GuestNode(g.VMID); name == NodeName(node) && !g.Container {
 			start := fmt.Sprintf("INFO: Starting Backup of VM %d (qemu)", g.VMID)
@@ -163,17 +165,24 @@ func (s *pveServer) failBackup(node int) (end func() error, err error) {
 // backUp starts a backup of all guests that run on a node, and returns what ends it. The guests are locked until then.
 func (s *pveServer) backUp(node int) (end func() error) {
 	task := s.c.AddTask(node, "vzdump", "", "root@pam", "", 0, 0)
-	var locked []int
+	var locked []demoGuest
 	for _, g := range demoGuests() {
 		if name, running := s.c.GuestNode(g.VMID); running && name == NodeName(node) {
 			s.c.SetLock(g.VMID, "backup")
-			locked = append(locked, g.VMID)
+			locked = append(locked, g)
 		}
 	}
 	return func() error {
-		for _, vmid := range locked {
-			s.c.SetLock(vmid, "")
+		log := []string{backupCommand}
+		for _, g := range locked {
+			s.c.SetLock(g.VMID, "")
+			kind := "qemu"
+			if g.Container {
+				kind = "lxc"
+			}
+			log = append(log, fmt.Sprintf("INFO: Starting Backup of VM %d (%s)", g.VMID, kind),
+				fmt.Sprintf("INFO: Finished Backup of VM %d (00:00:01)", g.VMID))
 		}
-		return s.c.FinishTask(task, "")
+		return errors.Join(s.c.LogTask(task, log...), s.c.FinishTask(task, ""))
 	}
 }
