@@ -95,8 +95,10 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 
 // lastEnds is a query for the last time of the past day at which a rule had ended its alert. A rule ends the series ALERTS at once. When
 // Prometheus stops, queries return the last sample for 5 minutes, which is longer than this range. The slowest rules take 4 minutes.
+// An end does not count while the data of an exporter is missing, because the fault may only be out of sight.
 const lastEnds = `max_over_time(timestamp(present_over_time(ALERTS{alertname=%[1]q, alertstate="firing"}[270s])
-	unless ignoring (alertstate) ALERTS{alertname=%[1]q})[1d:15s])`
+	unless ignoring (alertstate) ALERTS{alertname=%[1]q}
+	unless on () min_over_time(up{job="proxmox"}[270s]) == 0)[1d:15s])`
 
 // hasEndedSince returns whether the rule of a firing alert has ended it after a time, so that this is another fault.
 func (e *evidence) hasEndedSince(ctx context.Context, a Alert, since time.Time) bool {
