@@ -1157,30 +1157,34 @@ groups:
       # No exporter of a cluster answers. A job counts as Quorate's if it has delivered pve_cluster_quorum in the last day.
       # A target that has vanished counts as down for a day, so silence this alert if you remove a cluster. That does not
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
-      # For an exporter with only a token, the value is 0 if none of its URLs works, and -1 if it does not answer itself,
-      # or was started again without its flags, so that it reads no cluster.
-      # The value is -2 if the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk.
-      # It is -3 if the token of that exporter does not work, and -4 if it does not trust a certificate.
-      # The last four lines add up shorter outages that follow each other, with the value of the last. One outage gives them at most 8 samples.
+      # The last two lines add up shorter outages that follow each other. One outage gives them at most 8 samples.
+      # The first six lines only give the value: the median of the causes, because a repair often restarts the exporter, and the
+      # message about the end has the last summary. The values are so far apart that a tie still selects one of its two causes.
+      #   0  no exporter answers, or none of the URLs of an exporter with only a token
+      #  -1  that exporter does not answer itself, or was started again without its flags, so that it reads no cluster
+      #  -2  the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk
+      # -10  the token of that exporter does not work; -100: it does not trust a certificate
       - alert: ClusterUnreachable
         expr: |
-          max by (cluster) (0 * quorate_remote_up - 3 and on (cluster, instance) quorate_remote_urls_failed{reason=~"token|token_file"}
-            or 0 * quorate_remote_up - 4 and on (cluster, instance) quorate_remote_urls_failed{reason="certificate"}
+          (quantile_over_time(0.5, (max by (cluster) (
+            0 * quorate_remote_up - 10 and on (cluster, instance) quorate_remote_urls_failed{reason=~"token|token_file"}
+            or 0 * quorate_remote_up - 100 and on (cluster, instance) quorate_remote_urls_failed{reason="certificate"}
             or quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
+            or up and on (job) last_over_time(pve_cluster_quorum[1d])) <= 0)[6m:15s])
+          or 0 * max by (cluster) (last_over_time(pve_cluster_quorum[1d])) - 2)
+          and (max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum)
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
-            or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) - 2 unless on (instance) pve_cluster_quorum
-            or 0 * last_over_time(pve_cluster_quorum[1d]) - 2 unless on () pve_cluster_quorum) <= 0
-          or last_over_time((max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[5m])) - 1
-            or up and on (job) last_over_time(pve_cluster_quorum[5m])) <= 0)[6m:15s])
-          and count_over_time((
-            max by (cluster) ((quorate_remote_up or up) and on (job) last_over_time(pve_cluster_quorum[2m])) == 0)[6m:15s]) > 10
+            or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
+            or 0 * last_over_time(pve_cluster_quorum[1d]) unless on () pve_cluster_quorum) == 0
+          or count_over_time((
+            max by (cluster) ((quorate_remote_up or up) and on (job) last_over_time(pve_cluster_quorum[2m])) == 0)[6m:15s]) > 10)
         for: 2m
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: >-
             {{ if eq $value -2.0 }}Prometheus has no data of the cluster
-            {{- else if eq $value -3.0 }}The API token of the exporter is rejected or missing
-            {{- else if eq $value -4.0 }}The exporter does not trust the certificate of the API
+            {{- else if lt $value -10.0 }}The exporter does not trust the certificate of the API
+            {{- else if lt $value -2.0 }}The API token of the exporter is rejected or missing
             {{- else if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
           description: >-
             {{ if eq $value -2.0 -}}
@@ -1188,13 +1192,13 @@ groups:
             First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.
             {{- else if lt $value -2.0 -}}
             The cluster may work, but is not monitored.
-            {{ if eq $value -3.0 }}The exporter's token was deleted, has expired, lacks a permission, or cannot be read.
+            {{ if ge $value -10.0 }}The exporter's token was deleted, has expired, lacks a permission, or cannot be read.
             Nodes also reject it while pve-cluster does not run.
             {{- else }}The certificate of a node has changed or expired, or the exporter lacks its CA.{{ end }}
             {{- with printf "quorate_remote_urls_failed{cluster=%q, reason='no_answer'}" (or $labels.cluster "") | query }}
             Other nodes do not answer at all: {{ . | first | value }}.{{ end }}
             First step: Open the exporter's status page, which has the error and the repair.
-            {{- if eq $value -3.0 }} `quorate connect` on its machine replaces a token that it has created.{{ end }}
+            {{- if ge $value -10.0 }} `quorate connect` on its machine replaces a token that it has created.{{ end }}
             {{- else if lt $value 0.0 -}}
             The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
             First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster if you have several.

@@ -33,6 +33,16 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 	testkit.Slow(t)
 	const checkNode = " First step: Find out if the node still runs: " +
 		"try ping, SSH and its console. If it runs, do not reset it: check corosync."
+	const (
+		exporterSummary     = "The exporter does not answer, or reads no cluster"
+		exporterDescription = "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
+			"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster " +
+			"if you have several. Or start its container. If it runs, see the page Targets of Prometheus."
+		tokenSummary     = "The API token of the exporter is rejected or missing"
+		tokenDescription = "The cluster may work, but is not monitored. The exporter's token was deleted, has expired, lacks a permission, " +
+			"or cannot be read. Nodes also reject it while pve-cluster does not run. First step: Open the exporter's status page, " +
+			"which has the error and the repair. `quorate connect` on its machine replaces a token that it has created."
+	)
 	for _, tt := range []struct {
 		name                 string
 		fault                coreCase
@@ -61,13 +71,11 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			description: "Node pve3 has failed or is cut off, or its corosync does not work. Its guests may be off." + checkNode,
 		},
 		{
-			name:    "the exporter with only a token is stopped",
-			fault:   coreCase{Remote: true, Gone: []int{1}},
-			alert:   "ClusterUnreachable",
-			summary: "The exporter does not answer, or reads no cluster",
-			description: "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
-				"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster " +
-				"if you have several. Or start its container. If it runs, see the page Targets of Prometheus.",
+			name:        "the exporter with only a token is stopped",
+			fault:       coreCase{Remote: true, Gone: []int{1}},
+			alert:       "ClusterUnreachable",
+			summary:     exporterSummary,
+			description: exporterDescription,
 		},
 		{
 			name: "the exporter with only a token was stopped twice, and answers again",
@@ -76,11 +84,9 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 				`1 quorate_remote_up = 1 stale _x4 1 stale _x5 1x20`,
 				`1 pve_cluster_quorum = 1 stale _x4 1 stale _x5 1x20`,
 			}},
-			alert:   "ClusterUnreachable",
-			summary: "The exporter does not answer, or reads no cluster",
-			description: "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
-				"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster " +
-				"if you have several. Or start its container. If it runs, see the page Targets of Prometheus.",
+			alert:       "ClusterUnreachable",
+			summary:     exporterSummary,
+			description: exporterDescription,
 		},
 		{
 			name:    "Prometheus stores nothing",
@@ -100,13 +106,55 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 				"First step: Try to reach the nodes another way: the web interface of Proxmox VE, SSH, IPMI.",
 		},
 		{
-			name:    "the token is rejected",
-			fault:   coreCase{Remote: true, Series: []string{`1 quorate_remote_up = 0`, `1 quorate_remote_urls_failed{reason="token"} = 3`}},
-			alert:   "ClusterUnreachable",
-			summary: "The API token of the exporter is rejected or missing",
-			description: "The cluster may work, but is not monitored. The exporter's token was deleted, has expired, lacks a permission, " +
-				"or cannot be read. Nodes also reject it while pve-cluster does not run. First step: Open the exporter's status page, " +
-				"which has the error and the repair. `quorate connect` on its machine replaces a token that it has created.",
+			name:        "the token is rejected",
+			fault:       coreCase{Remote: true, Series: []string{`1 quorate_remote_up = 0`, `1 quorate_remote_urls_failed{reason="token"} = 3`}},
+			alert:       "ClusterUnreachable",
+			summary:     tokenSummary,
+			description: tokenDescription,
+		},
+		{
+			name: "the exporter is restarted with a new token",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1x15 0`,
+				`1 quorate_remote_up = 1 0x14 stale`,
+				`1 quorate_remote_urls_failed{reason="token"} = _ 3x14 stale`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     tokenSummary,
+			description: tokenDescription,
+		},
+		{
+			name: "the token was rejected twice, and works again",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 quorate_remote_up = 1 0x4 1 0x5 1x20`,
+				`1 quorate_remote_urls_failed{reason="token"} = _ 3x4 stale 3x5 stale`,
+				`1 pve_cluster_quorum = 1 stale _x4 1 stale _x5 1x20`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     tokenSummary,
+			description: tokenDescription,
+		},
+		{
+			name: "the exporter was stopped, and its token is rejected for as long",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1 0x7 1x8`,
+				`1 quorate_remote_up = 1 stale _x7 0x7`,
+				`1 quorate_remote_urls_failed{reason="token"} = _x9 3x7`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     tokenSummary,
+			description: tokenDescription,
+		},
+		{
+			name: "the exporter has hung, and its first answer lacks the cluster",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1 0x14 1`,
+				`1 quorate_remote_up = 1 stale _x14 0`,
+				`1 pve_cluster_quorum = 1 stale`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     exporterSummary,
+			description: exporterDescription,
 		},
 		{
 			name: "a certificate is not trusted, and two nodes are silent",
