@@ -38,12 +38,12 @@ func TestLabANodeIsOffByTheGuide(t *testing.T) {
 		"ssh root@pve2", "ssh -F none -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=hosts -i .ssh/id_ed25519 root@"+l.Addr(2, lab.Link0).String(),
 	)
 	for _, command := range manualLines(t, "guides/silence.md", "Switch a node off for some hours") {
-		if !strings.Contains(command, "--alertmanager") {
+		if !strings.HasPrefix(command, "quorate silence") {
 			pve1.run(t, inLab.Replace(command))
 			continue
 		}
-		args := strings.Fields(strings.Replace(command, "localhost:9093", alertmanager, 1))[1:]
-		out, err := exec.CommandContext(t.Context(), program(t), args...).CombinedOutput()
+		command += " --label cluster=pve --alertmanager http://" + alertmanager // as the guide says for your own Alertmanager
+		out, err := exec.CommandContext(t.Context(), program(t), strings.Fields(command)[1:]...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
