@@ -1158,20 +1158,24 @@ groups:
       # A target that has vanished counts as down for a day, so silence this alert if you remove a cluster. That does not
       # apply if it answers with other labels, or if it had no label cluster and any exporter answers.
       # The last two lines add up shorter outages that follow each other. One outage gives them at most 8 samples.
-      # The first six lines only give the value: the median of the causes, because a repair often restarts the exporter, and the
+      # The first eight lines only give the value: the median of the causes, because a repair often restarts the exporter, and the
       # message about the end has the last summary. The values are so far apart that a tie still selects one of its two causes.
-      #   0  no exporter answers, or none of the URLs of an exporter with only a token
-      #  -1  that exporter does not answer itself, or was started again without its flags, so that it reads no cluster
-      #  -2  the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk
-      # -10  the token of that exporter does not work; -100: it does not trust a certificate
+      # Vanished series are not in the median, or a stop of Prometheus would hide the cause that it finds after its start.
+      #     0  no exporter answers, or none of the URLs of an exporter with only a token
+      #    -1  that exporter does not answer itself, or was started again without its flags, so that it reads no cluster
+      #   -10  the series have vanished: the targets were removed, or Prometheus stores nothing, as with a full disk
+      #  -100  the token of that exporter does not work
+      # -1000  it does not trust a certificate
       - alert: ClusterUnreachable
         expr: |
-          (quantile_over_time(0.5, (max by (cluster) (
-            0 * quorate_remote_up - 10 and on (cluster, instance) quorate_remote_urls_failed{reason=~"token|token_file"}
-            or 0 * quorate_remote_up - 100 and on (cluster, instance) quorate_remote_urls_failed{reason="certificate"}
+          (0 * max by (cluster) (last_over_time(pve_cluster_quorum[1d])) - 10
+            unless on (cluster) (quorate_remote_up or up and on (job) last_over_time(pve_cluster_quorum[1d]))
+          or quantile_over_time(0.5, (max by (cluster) (
+            0 * quorate_remote_up - 100 and on (cluster, instance) quorate_remote_urls_failed{reason=~"token|token_file"}
+            or 0 * quorate_remote_up - 1000 and on (cluster, instance) quorate_remote_urls_failed{reason="certificate"}
             or quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum) - 1
-            or up and on (job) last_over_time(pve_cluster_quorum[1d])) <= 0)[6m:15s])
-          or 0 * max by (cluster) (last_over_time(pve_cluster_quorum[1d])) - 2)
+            or up and on (job) last_over_time(pve_cluster_quorum[1d])) <= 0)[4m:15s])
+          or group by (cluster) (up))
           and (max by (cluster) (quorate_remote_up or (0 * up and last_over_time(quorate_remote_up[1d]) unless pve_cluster_quorum)
             or up and on (job) last_over_time(pve_cluster_quorum[1d])
             or 0 * last_over_time(pve_cluster_quorum{cluster!=""}[1d]) unless on (instance) pve_cluster_quorum
@@ -1182,23 +1186,23 @@ groups:
         labels: {severity: critical, subject: quorum}
         annotations:
           summary: >-
-            {{ if eq $value -2.0 }}Prometheus has no data of the cluster
-            {{- else if lt $value -10.0 }}The exporter does not trust the certificate of the API
-            {{- else if lt $value -2.0 }}The API token of the exporter is rejected or missing
+            {{ if lt $value -100.0 }}The exporter does not trust the certificate of the API
+            {{- else if lt $value -10.0 }}The API token of the exporter is rejected or missing
+            {{- else if lt $value -1.0 }}Prometheus has no data of the cluster
             {{- else if lt $value 0.0 }}The exporter does not answer, or reads no cluster{{ else }}No node of the cluster answers{{ end }}
           description: >-
-            {{ if eq $value -2.0 -}}
-            Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored.
-            First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.
-            {{- else if lt $value -2.0 -}}
+            {{ if lt $value -10.0 -}}
             The cluster may work, but is not monitored.
-            {{ if ge $value -10.0 }}The exporter's token was deleted, has expired, lacks a permission, or cannot be read.
+            {{ if ge $value -100.0 }}The exporter's token was deleted, has expired, lacks a permission, or cannot be read.
             Nodes also reject it while pve-cluster does not run.
             {{- else }}The certificate of a node has changed or expired, or the exporter lacks its CA.{{ end }}
             {{- with printf "quorate_remote_urls_failed{cluster=%q, reason='no_answer'}" (or $labels.cluster "") | query }}
             Other nodes do not answer at all: {{ . | first | value }}.{{ end }}
             First step: Open the exporter's status page, which has the error and the repair.
-            {{- if ge $value -10.0 }} `quorate connect` on its machine replaces a token that it has created.{{ end }}
+            {{- if ge $value -100.0 }} `quorate connect` on its machine replaces a token that it has created.{{ end }}
+            {{- else if lt $value -1.0 -}}
+            Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored.
+            First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.
             {{- else if lt $value 0.0 -}}
             The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, but is not monitored.
             First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster if you have several.

@@ -1,6 +1,7 @@
 package ruletests
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -38,6 +39,9 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 		exporterDescription = "The exporter that reads the cluster's API is stopped, lacks its flags, or cannot be reached. The cluster may work, " +
 			"but is not monitored. First step: Run `systemctl restart quorate@pve` on its machine, with the instance of this cluster " +
 			"if you have several. Or start its container. If it runs, see the page Targets of Prometheus."
+		noDataSummary     = "Prometheus has no data of the cluster"
+		noDataDescription = "Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored. " +
+			"First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus."
 		tokenSummary     = "The API token of the exporter is rejected or missing"
 		tokenDescription = "The cluster may work, but is not monitored. The exporter's token was deleted, has expired, lacks a permission, " +
 			"or cannot be read. Nodes also reject it while pve-cluster does not run. First step: Open the exporter's status page, " +
@@ -48,6 +52,7 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 		fault                coreCase
 		alert, node          string
 		summary, description string
+		at                   time.Duration // by default 4 minutes
 	}{
 		{
 			name: "lost guests are counted, also after the loss of quorum",
@@ -89,12 +94,11 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			description: exporterDescription,
 		},
 		{
-			name:    "Prometheus stores nothing",
-			fault:   coreCase{Remote: true, Series: []string{`1 up = 1 stale`, `1 quorate_remote_up = 1 stale`, `1 pve_cluster_quorum = 1 stale`}},
-			alert:   "ClusterUnreachable",
-			summary: "Prometheus has no data of the cluster",
-			description: "Prometheus stores nothing, or has lost its targets for this cluster. The cluster may work, but is not monitored. " +
-				"First step: Run `df -h` on the machine of Prometheus. If its disk is not full, see the page Targets of Prometheus.",
+			name:        "Prometheus stores nothing",
+			fault:       coreCase{Remote: true, Series: []string{`1 up = 1 stale`, `1 quorate_remote_up = 1 stale`, `1 pve_cluster_quorum = 1 stale`}},
+			alert:       "ClusterUnreachable",
+			summary:     noDataSummary,
+			description: noDataDescription,
 		},
 		{
 			name:    "no URL of the API answers",
@@ -157,6 +161,43 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			description: exporterDescription,
 		},
 		{
+			name: "the target is removed after one lost scrape",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1 0 1x3 stale`,
+				`1 quorate_remote_up = 1 stale 1x3 stale`,
+				`1 pve_cluster_quorum = 1 stale 1x3 stale`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     noDataSummary,
+			description: noDataDescription,
+		},
+		{
+			name: "the token is rejected a minute after a long stop of the exporter",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1 0x27 1x20`,
+				`1 quorate_remote_up = 1 stale _x27 1x3 0x12`,
+				`1 quorate_remote_urls_failed{reason="token"} = _x33 3x12`,
+				`1 pve_cluster_quorum = 1 stale _x27 1x3 stale`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     tokenSummary,
+			description: tokenDescription,
+			at:          10*time.Minute + 15*time.Second,
+		},
+		{
+			name: "Prometheus starts again, and finds the token rejected",
+			fault: coreCase{Remote: true, Series: []string{
+				`1 up = 1 stale _x27 1x20`,
+				`1 quorate_remote_up = 1 stale _x27 0x20`,
+				`1 quorate_remote_urls_failed{reason="token"} = _x29 3x20`,
+				`1 pve_cluster_quorum = 1 stale`,
+			}},
+			alert:       "ClusterUnreachable",
+			summary:     tokenSummary,
+			description: tokenDescription,
+			at:          8 * time.Minute,
+		},
+		{
 			name: "a certificate is not trusted, and two nodes are silent",
 			fault: coreCase{Remote: true, Series: []string{
 				`1 quorate_remote_up = 0`, `1 quorate_remote_urls_failed{reason="certificate"} = 1`, `1 quorate_remote_urls_failed{reason="no_answer"} = 2`,
@@ -185,7 +226,7 @@ func TestCoreTextsDependOnTheValue(t *testing.T) {
 			if err := test.Encode(textTest{
 				Interval: coreStep.String(),
 				Input:    tt.fault.input(t, readCoreCases(t), coreJob{Name: "quorate"}),
-				Checks:   []textCheck{{Name: tt.alert, At: model.Duration(4 * time.Minute), Want: []textAlert{want}}},
+				Checks:   []textCheck{{Name: tt.alert, At: model.Duration(cmp.Or(tt.at, 4*time.Minute)), Want: []textAlert{want}}},
 			}); err != nil {
 				t.Fatal(err)
 			}
